@@ -111,7 +111,7 @@ def run(cluster: Any, args: str | Sequence[str], stdin: str = "", namespace: str
     size = len(cluster.trace)
     code, out, err = execute(cluster, args, stdin, namespace)
     advice = leftovers.review_creations(cluster, size)
-    if code and (err or not out.startswith("diff ")):
+    if code and not (code == 1 and out.startswith("diff ") and _is_diff(args)):
         error = KubectlError(err, code, out)
         if advice:
             error.__notes__.append(advice)
@@ -119,6 +119,16 @@ def run(cluster: Any, args: str | Sequence[str], stdin: str = "", namespace: str
     if err:
         sys.stderr.write(err)
     return out
+
+
+def _is_diff(args: str | Sequence[str]) -> bool:
+    return options.find_command(_split_words(args))[0] == "diff"
+
+
+def _split_words(args: str | Sequence[str]) -> list[str]:
+    """Return a command's words, without a leading `kubectl`. Raises ValueError."""
+    words = split_line(args) if isinstance(args, str) else [str(arg) for arg in args]
+    return words[1:] if words[:1] == ["kubectl"] else words
 
 
 def split_line(line: str) -> list[str]:
@@ -144,11 +154,9 @@ def execute(
 ) -> tuple[int, str, str]:
     """Run a command and return its exit code, stdout and stderr."""
     try:
-        words = split_line(args) if isinstance(args, str) else [str(arg) for arg in args]
+        words = _split_words(args)
     except ValueError as error:
         return 1, "", f"error: {error}\n"
-    if words[:1] == ["kubectl"]:
-        words = words[1:]
     if words[:1] == ["alpha"]:
         return 0, "", "No alpha commands are available in this version of kubectl\n"
     if words[:1] == ["help"]:

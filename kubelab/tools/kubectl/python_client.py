@@ -1,7 +1,10 @@
 """The connection of `Cluster.kubectl`, `%kubectl` and a pack's scripts to their cluster.
 
 Programs rely on being the administrator here, so the user of the current context is ignored. Only
-a flag selects another user.
+a flag selects another user. Programs also name users and files that do not exist, which earlier
+releases accepted, so those cause a warning instead of an error.
+
+Invariant: a kubeconfig file is only read, because it may be the caller's real one.
 """
 
 from __future__ import annotations
@@ -16,15 +19,20 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.formats import manifests
 from kubelab.api.rest import Response
 from kubelab.sim.interface import notices
-from kubelab.tools.kubeconfig import access, loader, writer
+from kubelab.tools.kubeconfig import access, loader
 from kubelab.tools.kubectl import filesystem, identity, options
-from kubelab.tools.kubectl.errors import make_command_error
+from kubelab.tools.kubectl.errors import CommandError, make_command_error
 from kubelab.tools.kubectl.flags import Flags
 
 NOTICE = (
     "kubelab: c.kubectl and %kubectl act as the administrator, although the current context names "
     "the user {user}. To act as {user}, add {flag}, or use the terminal."
 )
+FILE_NOT_CHANGED = (
+    "kubelab: --kubeconfig is only read here, so this command uses the simulated cluster's own "
+    "kubeconfig. To change {path}, use the terminal."
+)
+CONFIG_READERS = ("current-context", "get-clusters", "get-contexts", "get-users", "view")
 
 
 class ServedTokens(dict[str, str]):
@@ -40,11 +48,19 @@ class PythonClient:
 
     def __init__(self, cluster: ClusterLike, flags: Flags) -> None:
         self.cluster, self.overrides = cluster, identity.get_overrides(flags)
-        is_local = flags.command.partition(" ")[0] in identity.LOCAL
-        path = self.overrides.kubeconfig
-        self.config_file = path or loader.DEFAULT_PATH
-        self.kubeconfig = self._load(path, may_be_new=is_local) if path else cluster.kubeconfig
+        self.warnings: list[str] = []
+        # What the flags name, but does not exist.
+        self._missing: list[str] = []
+        verb, _, subcommand = flags.command.partition(" ")
+        is_edit = verb == "config" and subcommand not in CONFIG_READERS
+        self.kubeconfig = self._select_kubeconfig(is_edit=is_edit)
+        is_local = verb in identity.LOCAL
         self.user = identity.ADMIN_USER if is_local else self._select_user()
+        result = "" if is_local or self.is_restricted else " and acts as the administrator"
+        self.warnings += [
+            f"kubelab: {name} was not found, so this command ignores it{result}"
+            for name in self._missing
+        ]
 
     @property
     def now(self) -> datetime:
@@ -58,33 +74,29 @@ class PythonClient:
         return identity.send_as(self.user, self.cluster, method, path, body, headers)
 
     def keep_config(self, config: dict[str, Any]) -> None:
-        """Store a changed kubeconfig. Raises CommandError."""
-        if not self.overrides.kubeconfig:
-            self.cluster.kubeconfig = config
-            return
-        path = filesystem.resolve_output_path(self.config_file, "writing the file of --kubeconfig")
-        try:
-            writer.save(loader.load(path), config)
-        except (loader.ConfigError, OSError) as error:
-            raise make_command_error(str(error)) from None
+        self.cluster.kubeconfig = config
 
     def _read_text(self, path: str) -> str | None:
         """Read one of the caller's files, or else the terminal's, which shares the kubeconfig."""
-        with contextlib.suppress(OSError, ValueError):
+        # For a pack, a file outside its folder does not exist.
+        with contextlib.suppress(OSError, ValueError, CommandError):
             return manifests.decode_text(filesystem.read_file(path))
         if self.cluster.get_terminal_state() is not None:
             with contextlib.suppress(OSError):
                 return self.cluster.terminal_session.read_file(path)
         return None
 
-    def _load(self, path: str, *, may_be_new: bool) -> dict[str, Any]:
-        text = self._read_text(path)
-        if text is None and not may_be_new:
-            raise make_command_error(f"stat {path}: no such file or directory")
-        try:
-            return loader.merge_contents({path: loader.parse_kubeconfig(text or "{}", path)}).data
-        except loader.ConfigError as error:
-            raise make_command_error(str(error)) from None
+    def _select_kubeconfig(self, *, is_edit: bool) -> dict[str, Any] | None:
+        """Return the file that `--kubeconfig` names, or else drop the flag."""
+        path = self.overrides.kubeconfig
+        if path and is_edit:
+            self.warnings.append(FILE_NOT_CHANGED.format(path=path))
+        elif path:
+            if (text := self._read_text(path)) is not None:
+                return _parse_file(text, path)
+            self._missing.append(f'the file "{path}" of --kubeconfig')
+        self.overrides = self.overrides._replace(kubeconfig="")
+        return self.cluster.kubeconfig
 
     def _select_user(self) -> access.User:
         overrides = self.overrides
@@ -97,9 +109,12 @@ class PythonClient:
             name = overrides.context or config.data["current-context"]
             context = {**identity.get_context(config, name), **context}
         served_token = self._check_server(config, context.get("cluster") or "")
-        entry = config.get_entry("users", context.get("user") or "") or {}
+        user = context.get("user") or ""
+        entry = config.get_entry("users", user) if user else None
+        if user and entry is None:
+            self._missing.append(f'the kubeconfig\'s user "{user}"')
         is_served_admin = served_token is not None and entry == _build_token_entry(served_token)
-        if not context.get("user") or is_served_admin:
+        if entry is None or is_served_admin:
             # The remaining flags then modify the administrator's entry.
             config = loader.merge_contents({"": default})
             overrides = overrides._replace(context="", names={})
@@ -118,6 +133,13 @@ class PythonClient:
                 f"{url}, but this kubectl only reaches its own simulated cluster"
             )
         return served.get(url)
+
+
+def _parse_file(text: str, path: str) -> dict[str, Any]:
+    try:
+        return loader.merge_contents({path: loader.parse_kubeconfig(text or "{}", path)}).data
+    except loader.ConfigError as error:
+        raise make_command_error(str(error)) from None
 
 
 def _build_token_entry(token: str) -> dict[str, str]:

@@ -92,6 +92,9 @@ class Session:
             )
         if flags.get_string("dry-run") in DEPRECATED_DRY_RUN_VALUES:
             self._translate_deprecated_dry_run()
+        if isinstance(self.server, PythonClient):
+            for warning in self.server.warnings:
+                self.warn(warning)
         self.request_log = RequestLog(self.server, flags.get_int("v"), self.warn)
         self.console: Console | None = getattr(cluster, "console", None)
         if self.console is not None:

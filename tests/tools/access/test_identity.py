@@ -1,6 +1,7 @@
 """Who is asking, in the cases that the recorded table leaves out."""
 
 import json
+from contextlib import nullcontext
 
 import pytest
 
@@ -83,7 +84,6 @@ def test_repeated_flags_stay_separate(c):
     ("flags", "error"),
     [
         ("--token=garbage", "Unauthorized"),
-        ("--user=bo", 'auth info "bo" does not exist'),
         ("--context=bo", "context was not found for specified context: bo"),
         ("--as-group=x", "without impersonating a user"),
         ("--client-certificate=no.crt", "unable to read client-cert no.crt"),
@@ -107,21 +107,64 @@ def test_bad_credentials_are_refused_in_python_and_the_terminal(c, tmp_path, fla
     assert error in c.terminal(f"kubectl get secrets {flags}", files=files)
 
 
-def test_python_writes_and_reads_the_file_of_the_kubeconfig_flag(c, tmp_path):
-    before = c.kubectl("config view")
-    for change in (
-        f"set-credentials ann --token={c.kubectl('create token ann').strip()}",
-        "set-context own --user=ann",
-        "use-context own",
-    ):
-        c.kubectl(f"config {change} --kubeconfig=own")
-    assert c.kubectl(f"{WHOAMI} --kubeconfig=own") == ANN
-    assert c.kubectl("config view") == before
-    with pytest.raises(KubectlError, match="stat missing: no such file"):
-        c.kubectl("get pods --kubeconfig=missing")
+@pytest.mark.parametrize(
+    ("flag", "missing", "error"),
+    [
+        ("--user=bo", 'user "bo"', 'auth info "bo" does not exist'),
+        ("--context=dev", 'user "dev"', "system:anonymous"),
+        ("--kubeconfig=missing", 'file "missing"', "was refused"),
+        ("--kubeconfig=/no/admin.conf", 'file "/no/admin.conf"', "was refused"),
+    ],
+)
+def test_a_missing_user_or_file_only_fails_in_the_terminal(
+    c, admin, tmp_path, flag, missing, error
+):
+    c.kubectl("config set-context dev --cluster=kubelab --user=dev")
+    c.kubectl("config use-context ann")
+    assert c.kubectl(f"{WHOAMI} {flag}") == admin
     with filesystem.restrict_to_directory(tmp_path):
-        assert "not allowed" in commands.execute(c, "config unset users --kubeconfig=own")[2]
-        assert "working folder" in commands.execute(c, "get pods --kubeconfig=../own")[2]
+        code, out, err = commands.execute(c, f"{WHOAMI} {flag}")
+    assert (code, out) == (0, admin)
+    assert missing in err
+    assert err.endswith("acts as the administrator\n")
+    code, out, err = commands.execute(c, f"{WHOAMI} {flag} --as=al")
+    assert (code, out) == (0, "al")
+    assert "administrator" not in err
+    assert error in c.terminal(f"kubectl get secrets {flag}")
+
+
+@pytest.mark.parametrize("path", ["real", "new", "~/.kube/config"])
+@pytest.mark.parametrize("in_pack", [False, True])
+def test_python_never_writes_the_file_of_the_kubeconfig_flag(c, tmp_path, path, in_pack):
+    text = json.dumps(identity.build_default_config("prod", "https://prod.invalid"))
+    (tmp_path / "real").write_text(text)
+    before = set(tmp_path.iterdir())
+    with filesystem.restrict_to_directory(tmp_path) if in_pack else nullcontext():
+        for change in ("set-context --current --namespace=shop", "delete-user ann"):
+            code, _, err = commands.execute(c, f"config {change} --kubeconfig={path}")
+            assert code == 0
+            assert f"To change {path}, use the terminal" in err
+    assert set(tmp_path.iterdir()) == before
+    assert (tmp_path / "real").read_text() == text
+    assert "namespace: shop" in c.kubectl("config view")
+    assert "prod" not in c.kubectl("config view")
+    assert c.kubectl("config current-context --kubeconfig=real") == "prod\n"
+
+
+def test_a_warning_does_not_make_a_difference_fail(c, tmp_path):
+    (tmp_path / "a.yaml").write_text(c.kubectl("create configmap a --dry-run=client -o yaml"))
+    assert "+kind: ConfigMap" in c.kubectl("diff -f a.yaml --user=bo")
+
+
+def test_a_pack_reads_no_kubeconfig_outside_its_folder(c, admin, tmp_path):
+    (tmp_path / "own").write_text(c.kubectl("config view --raw --minify --context=ann"))
+    assert c.kubectl(f"{WHOAMI} --kubeconfig=own") == ANN
+    (tmp_path / "pack").mkdir()
+    with filesystem.restrict_to_directory(tmp_path / "pack"):
+        for path in ("../own", tmp_path / "own"):
+            _, out, err = commands.execute(c, [*WHOAMI.split(), f"--kubeconfig={path}"])
+            assert out == admin
+            assert "was not found" in err
 
 
 def test_python_finds_a_file_of_the_terminal(c):

@@ -26,6 +26,8 @@ REPLACED_FIELDS = {
     "insecure-skip-tls-verify": ("certificate-authority", "certificate-authority-data"),
     "token": ("tokenFile",),
 }
+# The fields of a user's entry that are not scalars.
+USER_FIELD_TYPES = {"as-groups": list, "as-user-extra": dict, "auth-provider": dict, "exec": dict}
 
 
 class Cluster(NamedTuple):
@@ -115,12 +117,13 @@ def resolve_context(
     context_entry = {**context_entry, **(names or {})}
     entries: dict[str, tuple[str, dict[str, Any]]] = {}
     for field, overrides in (("clusters", cluster), ("users", user)):
-        name = context_entry.get(field[:-1]) or ""
+        name = str(context_entry.get(field[:-1]) or "")
         entry = config.get_entry(field, name) if name else {}
         # As upstream, a context's user need not exist. The client then has no credentials.
         if entry is None and (field == "clusters" or "user" in (names or {})):
             kind = "cluster" if field == "clusters" else "auth info"
             raise ConfigError(f'{kind} "{name}" does not exist')
+        _check_types(name, entry or {})
         overrides = overrides or {}
         replaced = [old for new in overrides for old in REPLACED_FIELDS.get(new, ())]
         entry = {key: value for key, value in (entry or {}).items() if key not in replaced}
@@ -144,6 +147,17 @@ def resolve_context(
         parse_user(user_name, user_row, server, cluster_row),
         context_entry.get("namespace") or "",
     )
+
+
+def _check_types(name: str, entry: Mapping[str, object]) -> None:
+    """Raise ConfigError if a field that holds a list or a mapping has another type."""
+    for field, expected in USER_FIELD_TYPES.items():
+        if entry.get(field) and not isinstance(entry[field], expected):
+            shape = "list" if expected is list else "mapping"
+            raise ConfigError(f"{field} of {name} must be a {shape}")
+    extra = entry.get("as-user-extra")
+    if isinstance(extra, dict) and not all(isinstance(each, list) for each in extra.values()):
+        raise ConfigError(f"as-user-extra of {name} must be a mapping of lists")
 
 
 def resolve_paths(entry: Mapping[str, Any], folder: str) -> dict[str, Any]:

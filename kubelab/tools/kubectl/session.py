@@ -80,7 +80,7 @@ class Session:
         self.has_omitted_events = False
         self.namespace = (
             flags.get_string("namespace", namespace)
-            or self._get_context().get("namespace")
+            or str(self._get_context().get("namespace") or "")
             or "default"
         )
         self.found: dict[str, Kind | None] = {}
@@ -104,8 +104,8 @@ class Session:
         """Return the current context (see `cmd/config.py`)."""
         kubeconfig = self.server.kubeconfig or {}
         name = self.flags.get_string("context") or kubeconfig.get("current-context")
-        rows = [row["context"] for row in kubeconfig.get("contexts") or () if row["name"] == name]
-        return rows[0] if rows else {}
+        rows = [row for row in kubeconfig.get("contexts") or () if row["name"] == name]
+        return (rows[0].get("context") or {}) if rows else {}
 
     @property
     def is_restricted(self) -> bool:

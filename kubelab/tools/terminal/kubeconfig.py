@@ -139,7 +139,7 @@ class Kubeconfig:
         if overrides.context:
             context = identity.get_context(self.merged, overrides.context)
         name = str({**context, **overrides.names}.get("cluster", ""))
-        server = _find_entry(self.data, "cluster", name).get("server", "")
+        server = str(_find_entry(self.data, "cluster", name).get("server") or "")
         local = computer.workstation.find_context(name) if computer.kubeconfig else None
         if local is not None and local.is_running:
             return local.cluster

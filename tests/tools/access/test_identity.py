@@ -151,6 +151,35 @@ def test_python_never_writes_the_file_of_the_kubeconfig_flag(c, tmp_path, path, 
     assert c.kubectl("config current-context --kubeconfig=real") == "prod\n"
 
 
+@pytest.mark.parametrize("field", ["as-groups", "as-user-extra", "auth-provider", "exec"])
+@pytest.mark.parametrize("value", [3, "x", [1], {"k": 1}])
+def test_a_field_of_the_wrong_type_causes_no_traceback(c, tmp_path, field, value):
+    config = identity.build_default_config()
+    config["users"][0]["user"] |= {"as": "bo", field: value}
+    (tmp_path / "odd").write_text(json.dumps(config))
+    with pytest.raises(KubectlError):
+        c.kubectl("get pods --kubeconfig=odd")
+    assert c.terminal("kubectl get pods --kubeconfig=odd", files=tmp_path / "odd").status == 1
+
+
+@pytest.mark.parametrize(
+    ("kind", "field", "value"),
+    [("context", "namespace", 2024), ("context", "user", [1]), ("cluster", "server", None)],
+)
+def test_a_name_that_is_not_a_string_causes_no_traceback(c, tmp_path, kind, field, value):
+    config = identity.build_default_config()
+    config[f"{kind}s"][0][kind][field] = value
+    (tmp_path / "odd").write_text(json.dumps(config))
+    assert commands.execute(c, "get pods --kubeconfig=odd")[0] == 0
+    output = c.terminal("kubectl get pods --kubeconfig=odd", files=tmp_path / "odd")
+    assert output.status == (0 if field == "namespace" else 1)
+
+
+def test_a_context_may_have_a_name_alone(c, admin, tmp_path):
+    (tmp_path / "bare").write_text("contexts: [{name: a}]\ncurrent-context: a")
+    assert c.kubectl(f"{WHOAMI} --kubeconfig=bare") == admin
+
+
 def test_a_warning_does_not_make_a_difference_fail(c, tmp_path):
     (tmp_path / "a.yaml").write_text(c.kubectl("create configmap a --dry-run=client -o yaml"))
     assert "+kind: ConfigMap" in c.kubectl("diff -f a.yaml --user=bo")

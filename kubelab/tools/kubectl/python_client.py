@@ -29,8 +29,8 @@ NOTICE = (
     "the user {user}. To act as {user}, add {flag}, or use the terminal."
 )
 FILE_NOT_CHANGED = (
-    "kubelab: --kubeconfig is only read here, so this command uses the simulated cluster's own "
-    "kubeconfig. To change {path}, use the terminal."
+    "kubelab: this command changes the simulated cluster's own kubeconfig, and not {path}. "
+    "To build a kubeconfig file, use the terminal."
 )
 CONFIG_READERS = ("current-context", "get-clusters", "get-contexts", "get-users", "view")
 

@@ -143,7 +143,7 @@ def test_python_never_writes_the_file_of_the_kubeconfig_flag(c, tmp_path, path, 
         for change in ("set-context --current --namespace=shop", "delete-user ann"):
             code, _, err = commands.execute(c, f"config {change} --kubeconfig={path}")
             assert code == 0
-            assert f"To change {path}, use the terminal" in err
+            assert f"own kubeconfig, and not {path}." in err
     assert set(tmp_path.iterdir()) == before
     assert (tmp_path / "real").read_text() == text
     assert "namespace: shop" in c.kubectl("config view")

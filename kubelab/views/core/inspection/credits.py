@@ -177,6 +177,9 @@ class Write:
             return Act.NAMED, Group.SERVER, THE_SERVER, True
         elif self._request and path[0] == "metadata" and path[-1] in SERVER_FIELDS and not path[2:]:
             return Act.SET, Group.SERVER, THE_SERVER, True
+        elif self._subresource == "binding" and path[0] == "status":
+            # A Binding has no status. The API server itself marks the pod as scheduled.
+            return Act.SET, Group.SERVER, THE_SERVER, True
         # A kubelet sends its node's first status along with the new Node.
         is_report = self._subresource == "status" or self.group is Group.KUBELET
         if path[:1] == ("status",) and is_report:

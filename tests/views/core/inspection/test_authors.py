@@ -77,6 +77,12 @@ def test_a_pod_is_written_by_every_component(c):
     assert panel.content["yaml"].strip() == c.kubectl(f"get pod {name} -o yaml").strip()
 
 
+def test_the_api_server_marks_a_bound_pod_as_scheduled(c):
+    conditions = c.list("Pod", "default")[0]["status"]["conditions"]
+    at = [one["type"] for one in conditions].index("PodScheduled")
+    assert open_pod(c).name_author("status", "conditions", at, "status") == "API server"
+
+
 def test_the_yaml_is_sent_only_while_it_is_open(c):
     page = Page(views.architecture(c).select(*WEB))
     assert "yaml" not in page.head and "apiVersion" not in json.dumps(page.head["selected"])

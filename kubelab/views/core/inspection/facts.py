@@ -15,6 +15,7 @@ from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get
 from kubelab.explain.cut import Cut
 from kubelab.explain.past import find_object, split_name
+from kubelab.explain.readers.transitions import get_replica_failure
 from kubelab.views.capacity import format_amount, measure_cpu
 from kubelab.views.core.controls.control import Control
 from kubelab.views.core.cursor import Cursor
@@ -157,6 +158,9 @@ def format_yaml(obj: Obj) -> str:
 
 def _build_rows(obj: Obj) -> list[tuple[str, str]]:
     """Sum up what is scattered over an object's YAML."""
+    if failure := get_replica_failure(obj):
+        # The YAML has this at the end of a long message, in a condition that is folded.
+        return [("refused", failure)]
     statuses = get(obj, "status", "containerStatuses") if obj["kind"] == "Pod" else None
     return [_describe_container(status) for status in statuses or ()]
 

@@ -83,6 +83,16 @@ def test_the_api_server_marks_a_bound_pod_as_scheduled(c):
     assert open_pod(c).name_author("status", "conditions", at, "status") == "API server"
 
 
+def test_a_refusal_of_a_workloads_pods_is_summed_up(c):
+    assert open_panel(c, *WEB).page.head["selected"]["rows"] == []
+    c.kubectl("create quota few --hard=pods=1")
+    c.run(5)
+    c.kubectl("scale deployment web --replicas=2")
+    c.run(5)
+    rows = dict(open_panel(c, *WEB).page.head["selected"]["rows"])
+    assert rows["refused"].startswith("exceeded quota: few")
+
+
 def test_the_yaml_is_sent_only_while_it_is_open(c):
     page = Page(views.architecture(c).select(*WEB))
     assert "yaml" not in page.head and "apiVersion" not in json.dumps(page.head["selected"])

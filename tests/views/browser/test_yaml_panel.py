@@ -42,6 +42,20 @@ def test_the_panel_opens_in_sight_with_one_scrollbar(stage, screen, theme):
     assert "sends a POST request" in stage.root.locator(".kl-sentence").inner_text()
 
 
+@pytest.mark.parametrize("way", ["button", "key"])
+def test_closing_the_panel_returns_to_the_picture(stage, way):
+    open_pod(stage)
+    # A notebook goes on below the output, so the page does not spring back by itself.
+    stage.page.evaluate("document.body.style.paddingBottom = '1000px'")
+    assert find_out_of_sight(stage.root, ".kl-drawing")
+    if way == "button":
+        stage.press("Close")
+    else:
+        stage.root.locator(".kl-counts button").first.press("Escape")
+    stage.wait()
+    assert find_out_of_sight(stage.root, ".kl-sentence, .kl-drawing, .kl-main") == []
+
+
 def test_the_keyboard_filters_explains_and_leads_to_the_owner(stage):
     open_pod(stage)
     keys = stage.page.keyboard

@@ -3,7 +3,8 @@
 import { button, make, put, table } from "./dom.js";
 import { createYaml } from "./yaml.js";
 
-export function createDetails(send, holder) {
+export function createDetails(send, parts) {
+  const { holder } = parts;
   const yaml = createYaml(send, () => holder.parentNode.scrollIntoView({ block: "start" }));
   const title = make("h4");
   const actions = make("div", { class: "kl-side-actions" });
@@ -40,8 +41,18 @@ export function createDetails(send, holder) {
       actions,
       event ? button("Last change", jump, { "aria-label": "Last change to this item" }) : "",
       hasYaml ? button("Copy YAML", ({ target }) => yaml.copy(target)) : "",
-      button("Close", () => onClose()),
+      button("Close", dismiss),
     );
+  }
+
+  // Opening the panel may have scrolled the picture away.
+  function returnToPicture() {
+    for (const part of [parts.headline, parts.header]) part.scrollIntoView({ block: "nearest" });
+  }
+
+  function dismiss() {
+    onClose();
+    returnToPicture();
   }
 
   // The kernel finds the authors only while a page shows them.
@@ -78,5 +89,5 @@ export function createDetails(send, holder) {
     if (box.hidden || !(isNew || isAsked)) return;
     for (const part of [holder, box]) part.scrollIntoView({ block: "nearest" });
   }
-  return { box, show, reveal };
+  return { box, show, reveal, returnToPicture };
 }

@@ -42,6 +42,7 @@ export function watchKeys({ root, parts, open, send, toggle }, signal) {
       const panel = ["help", "details"].find((name) => open[name]);
       if (panel) {
         toggle(panel);
+        if (panel === "details") parts.details.returnToPicture();
         root.focus({ preventScroll: true });
         return;
       }

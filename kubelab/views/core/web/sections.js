@@ -25,7 +25,7 @@ export function buildSections({ root, parts, open, send, toggle, redraw }) {
   parts.alert = make("div", { class: "kl-alert", role: "alert" });
   for (const name of ["help", "why", "passed"])
     parts[name] = make("div", { class: `kl-${name}-box` });
-  parts.details = createDetails(send, parts.holder);
+  parts.details = createDetails(send, parts);
   parts.story = make("pre", { class: "kl-story", tabindex: "0", hidden: "" });
   parts.tables = make("div", { class: "kl-tables" });
   parts.terms = createTermTip(root, [parts.sentence, parts.holder]);

@@ -143,8 +143,10 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         data["leaderless"] = leaderless
     if stand_ins := get_stand_in_names(cluster, cursor.event):
         data["stand_ins"] = stand_ins
-    if delivery:
-        data["has_delivery"], data["why"] = True, delivery.describe()
+    if delivery and chapter:
+        # The sentence follows the chapter's words, so it would seem to be about their last fact.
+        is_alone = len(chapter.milestones) == 1
+        data["has_delivery"], data["why"] = True, delivery.describe() if is_alone else ""
     if event is None:
         return data
     if not steps.is_write(event):

@@ -104,3 +104,13 @@ def test_a_query_that_nothing_answers_names_no_pod():
     c.terminal("kubectl exec client -- wget -qO- web")
     words, _, arrows = replay(c)["DNS"]
     assert "comes from" not in words and not arrows
+
+
+@pytest.mark.slow
+def test_a_repeated_response_is_not_said_to_come_from_coredns():
+    c = prepare().fork()
+    c.kubectl("exec client -- sh -c 'for i in 1 2 3 4 5 6; do wget -qO- web; done'")
+    view = views.architecture(c, by="chapter").replay()
+    captions = [view.step().told for _ in view.chapters[1:]]
+    repeats = [one for one in captions if "resolves" in one and "receives" in one]
+    assert repeats and not any("comes from CoreDNS" in one for one in repeats)

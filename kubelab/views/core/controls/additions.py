@@ -70,9 +70,12 @@ def _build_workload(
     return apply_manifest(manifest, "create")
 
 
-def _build_stateful_set(name: str, image: str, replicas: str) -> list[str]:
+def _build_stateful_set(view: View, name: str, image: str, replicas: str) -> list[str]:
     """Create a StatefulSet, and then the headless Service that gives its pods DNS names."""
     workload = _build_workload("StatefulSet", name, image, replicas)
+    # The user may have created the Service first, as Kubernetes' tutorial does.
+    if name.strip() in map(name_of, get_snapshot(view).list("Service", "default")):
+        return [workload]
     return [workload, _create("service clusterip", name.strip(), "--clusterip=None")]
 
 
@@ -122,8 +125,6 @@ def _build_form(
         taken = set(map(name_of, snapshot.list(kind, namespace)))
         # The name becomes the label `app`, which would join the Service of another workload.
         taken |= {labels_of(pod).get("app", "") for pod in snapshot.list("Pod", "default")}
-        if kind == "StatefulSet":
-            taken |= set(map(name_of, snapshot.list("Service", namespace)))
         names = (f"{stem}{number if number > 1 else ''}" for number in count(1))
         name = next(name for name in names if name not in taken)
         return [make_field("name", "Name", name, 76), *fields]
@@ -167,7 +168,7 @@ def build_add_menu(view: View) -> Control:
             "StatefulSet",
             "StatefulSet with volumes…",
             "db",
-            _build_stateful_set,
+            partial(_build_stateful_set, view),
             make_field("image", "Image", "redis:7"),
             make_field("replicas", "Replicas", 3, 40),
         ),

@@ -685,3 +685,11 @@ def test_a_still_shows_the_values_on_the_picture_and_a_page_does_not_show_them_t
     svg = view.innermost.state()["picture"].svg()
     assert ">Keys<" in svg and ">Members<" not in svg
     assert not [key for key in Page(view).whole["order"] if key.startswith("control/")]
+
+
+@pytest.mark.slow
+def test_an_added_stateful_set_uses_the_service_that_the_user_has_created():
+    c = Cluster()
+    c.kubectl("create service clusterip db --clusterip=None")
+    assert Page(c.show()).use("add-statefulset") == ""
+    assert c.get("statefulset/db")["spec"]["serviceName"] == "db"

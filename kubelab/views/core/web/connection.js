@@ -46,6 +46,8 @@ export function openConnection(model, { root, onMessage, onBusy, onLost, onRecon
     onLost(KERNEL_LOST);
   };
   const receive = (message) => {
+    // The kernel stops following a served cluster for a page that does not answer.
+    if (message.ping) return void kernel.post({ command: "pong" });
     const { pushed, done = !pushed } = message;
     if (done === true || done === awaited) stopWaiting();
     if (latest && !awaited) sendLatest(latest);

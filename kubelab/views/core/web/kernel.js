@@ -95,7 +95,8 @@ export function watchKernel(model, { root, signal, onLost, onMessage, onReconnec
     notice?.hide();
   }
   function receive(message) {
-    onReply();
+    // A served cluster's updates go on while a cell keeps the kernel from answering.
+    if (!message?.follows) onReply();
     onMessage?.(message);
   }
   function onSilence(isChecking) {

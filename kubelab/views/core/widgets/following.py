@@ -22,6 +22,10 @@ if TYPE_CHECKING:
 MIN_PAUSE_SECONDS = 0.25
 # Drawing locks the cluster, so a notebook's updates get at most this share of the time.
 MAX_LOAD = 0.2
+# A browser that is closed does not say so, and Jupyter's server keeps every message for it. The
+# pushes therefore pause when the page has ignored several pings.
+PUSHES_PER_PING = 100
+MAX_UNANSWERED_PUSHES = 6 * PUSHES_PER_PING
 
 # Whether the update that is being built comes from the clock, and not from the user or a cell.
 IS_FOLLOWING = ContextVar("is_following", default=False)
@@ -36,7 +40,12 @@ class Follower:
         self._live = live
         # The revision and the second that were last pushed, and the latest story's first event.
         self._moment, self._story = (0, 0), 0
+        self._unanswered = 0
         self.note_story()
+
+    def note_page(self) -> None:
+        """Record that a page has sent a message, and so is still open."""
+        self._unanswered = 0
 
     def note_story(self) -> None:
         """Remember the latest story, so that an alert stays until there is another one."""
@@ -57,10 +66,14 @@ class Follower:
 
     def _push(self) -> None:
         live = self._live
+        cluster, view = live.root.cluster, live.view
+        is_open = live.pages > 0 and self._unanswered < MAX_UNANSWERED_PUSHES
+        # Leaving a fork alone also means that this thread never takes a second cluster's lock.
+        if not is_open or view.cluster is not cluster or view.player.pending:
+            return
         # Otherwise, the clock alone would keep modifying the notebook.
         live.keep_saved_picture()
-        cluster, view = live.root.cluster, live.view
-        if live.pages < 1 or view.cluster is not cluster or view.player.pending or view.is_past:
+        if view.is_past:
             return
         moment = cluster.moment().revision, cluster.world.now // SECOND
         if moment == self._moment:
@@ -70,6 +83,11 @@ class Follower:
         self._moment = moment
         self.note_story()
         live.refresh()
+        # A dashboard's updates end with its connection.
+        if live.in_notebook:
+            self._unanswered += 1
+            if self._unanswered % PUSHES_PER_PING == 0:
+                live.widget.send({"pushed": True, "follows": True, "ping": True})
 
 
 def follow_if_served(desk: Desk) -> None:

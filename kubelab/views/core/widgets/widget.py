@@ -422,13 +422,15 @@ class LiveView:
             self._is_outdated = True
             return
         follows = IS_FOLLOWING.get()
-        if not self.left:
-            try:
-                update = self.build_update()
-            except Exception as error:
-                update = self._build_failure(error)
-            marks = {"pushed": True, "follows": True} if follows else {"pushed": True}
-            self.widget.send({**update, **self._take_screen(), **marks})
+        # Two threads can send updates, which must leave in the order of their numbers.
+        with lock_of(self.root.cluster):
+            if not self.left:
+                try:
+                    update = self.build_update()
+                except Exception as error:
+                    update = self._build_failure(error)
+                marks = {"pushed": True, "follows": True} if follows else {"pushed": True}
+                self.widget.send({**update, **self._take_screen(), **marks})
         # The user's observers must not run on the thread that follows a served cluster.
         if not follows:
             self._update_traits()
@@ -467,11 +469,13 @@ class LiveView:
         command = content.get("command")
         if command in ("here", "away"):
             self.update_page_count(1 if command == "here" else -1)
-        if command == "away":
+        self.follower.note_page()
+        if command in ("away", "pong"):
             return
-        if command not in WAITING_COMMANDS:
-            self._held_picture = None
-        with lock_of(self.source.cluster), pause_gc():
+        # The two differ after kubectl has changed its context, and a push locks only the second.
+        with lock_of(self.source.cluster), lock_of(self.root.cluster), pause_gc():
+            if command not in WAITING_COMMANDS:
+                self._held_picture = None
             self.reply = {"done": content.get("id", True)}
             self._handle(content)
             try:
@@ -574,10 +578,12 @@ class LiveView:
         """Close the widget, which clears its output and frees its memory."""
         if self.source.live is not self:
             return
-        self.source.live = self.root.live = self.bookmark = None
-        for view in (self.source, self.root, self.view):
-            view.desk.leave(view)
-        self.root = self.following
+        # A push that has begun must end first.
+        with lock_of(self.root.cluster):
+            self.source.live = self.root.live = self.bookmark = None
+            for view in (self.source, self.root, self.view):
+                view.desk.leave(view)
+            self.root = self.following
         # The page keeps the state of closed widgets, so make that state as small as possible.
         self.widget.whole = {}
         self.widget.close()
@@ -632,7 +638,6 @@ def refresh_stale_views(*_: Any) -> None:
             elif live.root.cluster.history.is_served:
                 follow_if_served(live.root.desk)
                 # A push may have drawn what the cell did, but has left the traits as they were.
-                with lock_of(live.root.cluster):
-                    live.refresh()
+                live.refresh()
             elif live.view.is_stale:
                 live.refresh()

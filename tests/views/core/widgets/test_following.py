@@ -86,3 +86,35 @@ def test_a_view_that_is_already_open_follows_until_the_server_stops():
             assert output.arrived.wait_for(lambda: "shop" in str(output.messages[-1:]), 120)
     thread.join(120)
     assert not thread.is_alive()
+
+
+def test_pushes_pause_until_a_silent_page_answers(monkeypatch):
+    monkeypatch.setattr(following, "PUSHES_PER_PING", 2)
+    monkeypatch.setattr(following, "MAX_UNANSWERED_PUSHES", 2)
+    c = fork_settled()
+    output = Output(c)
+
+    def tick():
+        c.run(1)
+        return ["ping" if "ping" in one else "update" for one in output.push()]
+
+    assert [tick() for _ in range(3)] == [["update"], ["update", "ping"], []]
+    output.ask("pong")
+    assert tick() == ["update"]
+
+
+def test_a_press_that_waits_for_a_push_reaches_the_saved_output(monkeypatch):
+    c = fork_settled()
+    create(c, "web")
+    output = Output(c)
+    output.view._repr_mimebundle_()
+    saved, pushes = output.live.render_still(), [output.push]
+
+    def lock_after_push(cluster):
+        while pushes:
+            pushes.pop()()
+        return cluster.lock
+
+    monkeypatch.setattr(widget, "lock_of", lock_after_push)
+    output.ask("replay")
+    assert not pushes and output.live.render_still() != saved

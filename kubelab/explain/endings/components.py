@@ -221,7 +221,8 @@ def find_etcd_state(cluster: ClusterLike) -> Fact:
     if not running:
         return Fact("etcd no voter", values)
     learners = [name for name in outages.members if name not in voters]
-    aside = f" (not counting the learner {learners[0]})" if learners else ""
+    is_told = learners and not cluster.history.hides_causes
+    aside = f" (not counting the learner {learners[0]})" if is_told else ""
     values |= {"size": len(voters), "quorum": quorum, "learner": aside}
     for name, raft in running.items():
         count = len(outages.list_reachable(name, voters))

@@ -246,6 +246,7 @@ def _read_refusal(cluster: ClusterLike, event: Event) -> Milestone | None:
     resource = str(detail.get("path")).partition("?")[0].rpartition("/")[2]
     is_create = detail.get("method") == "POST" and resource.isalpha() and resource.endswith("s")
     created = resource if is_create else ""
+    access = read_access(source, hides_causes=cluster.history.hides_causes)
     milestone = _build(
         event,
         MilestoneKind.REFUSED,
@@ -260,7 +261,7 @@ def _read_refusal(cluster: ClusterLike, event: Event) -> Milestone | None:
         is_timeout=event.target == "you" and _is_timeout(event),
         origin=explain_refusal(cluster, read_latest_run(cluster, source)),
         **_read_budget(detail, source),
-        **({} if "authorized_by" in source.detail else read_access(source)),
+        **({} if "authorized_by" in source.detail else access),
     )
     decision = get_decision(source)
     if decision is None or event.target.startswith((*OWN_CONTROLLERS, "you")):

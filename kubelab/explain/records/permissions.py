@@ -24,7 +24,7 @@ def name_object(identity: Sequence[str]) -> str:
     return f"{identity[0]} {split_name(identity[1])[1]}"
 
 
-def read_access(request: Event) -> Obj:
+def read_access(request: Event, *, hides_causes: bool = False) -> Obj:
     """Return a milestone's values for a request that was not made as the administrator."""
     detail = request.detail
     if "grants" not in detail:
@@ -36,6 +36,7 @@ def read_access(request: Event) -> Obj:
             groups=detail["user_groups"],
             grants=detail["grants"],
             is_allowed=is_allowed,
+            hides_causes=hides_causes,
         )
     )
 
@@ -53,7 +54,8 @@ def explain_access(access: Obj) -> str:
         return f"{binding} refers to {role}, which does not exist"
     if first["allows"]:
         return f"{binding} grants {role} only in namespace {split_name(first['binding'][1])[0]}"
-    if tuple(first["misses"]) == ("resourceNames",):
+    # In a task, the learner has to find the field that keeps a rule from matching.
+    if tuple(first["misses"]) == ("resourceNames",) and not access.get("hides_causes"):
         names = join_names(first["rule"]["resourceNames"])
         limit = f"allows that only in a request whose URL names {names} (resourceNames)"
         if not first["applies"]:

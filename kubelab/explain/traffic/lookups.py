@@ -20,6 +20,7 @@ from kubelab.network.resolvconf import CLUSTER_DNS, CLUSTER_DOMAIN, parse
 from kubelab.sim.interface.plurals import format_count, join_names
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Subject
+from kubelab.sim.tree import without
 
 # Why a pod does not use the cluster's DNS, by what its kubelet recorded.
 NAME_SERVER_REASONS = {
@@ -130,6 +131,10 @@ class LookupRecord:
         self.events = list_consequences(cluster, start, until)
         self.name = get_typed_name(start)
         details = [(event.target.partition("/")[0], event.detail) for event in self.events]
+        self.is_rewritten = any("rewritten" in one for _, one in details)
+        if self.is_rewritten and cluster.history.hides_causes:
+            # In a task, the learner has to find the rule in the Corefile.
+            details = [(role, without(one, ("rewritten",))) for role, one in details]
         # What CoreDNS sent, and what the resolver received or gave up on.
         self.responses = [one for role, one in details if role == "coredns" and "rcode" in one]
         self.results = [one for role, one in details if role == "resolver" and "rcode" in one]
@@ -180,6 +185,9 @@ class LookupRecord:
             cause = cause._replace(why=join_sentences(describe_rewrite(rewrite), cause.why))
         elif rewrite:
             cause = self._explain_rewrite(rewrite)
+        elif self.is_rewritten:
+            # The rewrite is hidden, and the name as typed would lead to a false reason.
+            cause = Caption("CoreDNS returns NXDOMAIN for it")
         else:
             cause = self._explain_missing(problems)
         return Caption(f"{self.name} {verb}, because {cause.title}", cause.why, is_failure=True)

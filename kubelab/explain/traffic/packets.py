@@ -235,6 +235,9 @@ class Failure:
             # The controller copies the Service's ports, unless it cannot resolve a targetPort.
             title = f"no pod of {self.name} has the port that its targetPort names"
             return build_problem(self.subject, "no named port", title)
+        if self.problems.hides_causes:
+            title = f"{self.name} has no endpoints for port {self.port}"
+            return build_problem(self.subject, "no named port", title)
         if namesakes:
             title = f"the EndpointSlices of {self.name} have its port only for {namesakes[0]}"
             return build_problem(self.subject, "no named port", title)

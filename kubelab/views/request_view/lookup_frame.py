@@ -109,6 +109,8 @@ def build_lookup_frame(
     if kind == "result":
         lookup.turn_to_result()
     events = _read_queries(data, lookup, focus)
+    if cluster.history.hides_causes:
+        data["path"]["recorded"].pop("rewritten", None)
     data["sentence"], data["actor"], data["who"] = narrate_step(data, cluster, focus)
     data |= _read_records(cluster, moment, Cut(event), data)
     if kind == "file":

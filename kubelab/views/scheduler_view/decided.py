@@ -170,7 +170,7 @@ def describe_decision(scene: Scene, record: DecisionRecord, part: int | None) ->
         is_filtered = record.get("refused") and record.get("ran") and not record.changes
         if is_filtered and part is not None:
             stage = describe_failure(scene.complete(record))
-    obstacle = record.get("preemption", "obstacle")
+    obstacle = None if scene.hides_causes else record.get("preemption", "obstacle")
     data = {
         "event": record.event.id,
         "stage": list(stage) if stage else None,

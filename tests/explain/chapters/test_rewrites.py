@@ -60,3 +60,15 @@ def test_the_query_and_the_ending_name_the_rewrite(name, rewritten, result):
     assert ">rewrite ›<" in view.picture().svg() or name == "old"
     *steps, _ = view.climb("chapter").chapters
     assert any("has rewritten" in step.why and rewritten in step.why for step in steps), steps
+
+
+@pytest.mark.parametrize("name", ["typo.example.org", "typo.own.test", "bare.test"])
+def test_a_task_leaves_the_rewrite_for_the_learner_to_find(name):
+    c = build_cluster().fork()
+    c.history.hides_causes = True
+    view = look_up(c, name)
+    ending = view.state()["head"]["sentence"]["text"]
+    assert "internet" not in ending
+    assert ">rewrite ›<" not in view.picture().svg()
+    steps = [step.why for step in view.climb("chapter").chapters]
+    assert not any("rewrit" in text for text in (ending, *steps)), (ending, steps)

@@ -19,6 +19,7 @@ def build_cluster():
     return c
 
 
+@pytest.mark.parametrize("is_task", [False, True])
 @pytest.mark.parametrize(
     ("port", "reason"),
     [
@@ -27,8 +28,9 @@ def build_cluster():
         ({"name": "http", "protocol": "UDP"}, "have its port only for UDP"),
     ],
 )
-def test_a_service_without_a_selector_needs_the_same_port_in_its_slice(port, reason):
+def test_a_service_without_a_selector_needs_the_same_port_in_its_slice(port, reason, is_task):
     c = build_cluster().fork()
+    c.history.hides_causes = is_task
     spec = {"ports": [{"name": "http", "port": 80}]}
     c.apply({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "old"}, "spec": spec})
     c.apply(
@@ -43,7 +45,7 @@ def test_a_service_without_a_selector_needs_the_same_port_in_its_slice(port, rea
     )
     c.run(3)
     text = request(c, "http://old/").state()["head"]["sentence"]["text"]
-    assert reason in text and "targetPort" not in text, text
+    assert (reason in text) != is_task and "targetPort" not in text, text
 
 
 @pytest.mark.parametrize(
@@ -62,3 +64,12 @@ def test_a_rule_with_resource_names_is_blamed_only_if_nothing_else_differs(comma
     text = tell_ending(c, f"kubectl {command} --as=ann")
     assert ("whose URL names settings (resourceNames)" in text) == is_about_names, text
     assert ("no rule for that" in text) != is_about_names, text
+
+
+def test_a_task_leaves_the_resource_names_for_the_learner_to_find():
+    c = build_cluster().fork()
+    c.kubectl("create role one --verb=get --resource=cm --resource-name=settings")
+    c.kubectl("create rolebinding ann --role=one --user=ann")
+    c.history.hides_causes = True
+    text = tell_ending(c, "kubectl get configmap other --as=ann")
+    assert "Role one" in text and "settings" not in text, text

@@ -90,3 +90,11 @@ def test_a_nominated_pod_is_told_to_wait():
     assert "has to wait for the termination of db" in answer.text()
     c.run(30)
     assert c.get("Pod", "web")["spec"]["nodeName"] == "node-1"
+
+
+def test_a_task_leaves_the_obstacle_for_the_learner_to_find():
+    c = fill_node()
+    c.history.hides_causes = True
+    c.apply(build_pod("web", priorityClassName="polite"))
+    ending, picture, _ = list_explanations(c)
+    assert "preempt" not in ending + picture

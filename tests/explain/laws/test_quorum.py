@@ -125,3 +125,11 @@ def test_a_second_voter_is_needed_before_it_starts():
     page.select("component", "etcd-2")
     assert page.use("selected-start") == ""
     assert "etcd has 2 members" in read_ending(page)
+
+
+def test_a_task_does_not_point_out_the_learner():
+    c = boot(3)
+    c.history.hides_causes = True
+    c.terminal(f"{add('etcd-4', '--learner')}; start etcd-4; skip 3s")
+    ending = read_ending(enter(Page(c.show()), "stop etcd-2"))
+    assert "2 of 3 members" in ending and "learner" not in ending

@@ -53,16 +53,20 @@ def describe_stopped(names: list[str], outages: Outages) -> Fault:
             subject, "stopped", f"{labels} {'have' if names[1:] else 'has'} not started yet"
         )
     text = _describe_absence(names, outages)
+    # A new member can run only if the host in its peer URL is a name such as etcd-4.
+    startable = [one for one in names if one not in outages.awaited or get_role(one) == "etcd"]
+    targets = join_names(name_component(name, world) for name in startable)
+    remedy = f"Start {targets}." if startable else ""
     roles = set(map(get_role, names))
     running = {get_role(one) for one in world.components if one not in outages.stopped}
     if outages.voters[1:] and set(names) & set(outages.voters) and outages.lacks_majority():
         text += f", {'so' if set(names) <= set(outages.voters) else 'and'} etcd has no quorum"
-        return Fault(subject, "no quorum", text, f"Start {labels}.", {"names": names})
+        return Fault(subject, "no quorum", text, remedy, {"names": names})
     # etcd's state has a sentence of its own, which says nothing about the other roles.
     others = roles - {"etcd"} if outages.members[1:] else roles
     if others and others <= REPLICATED_ROLES & running:
         text += f", but {'other replicas are' if names[1:] else 'another replica is'} running"
-    return Fault(subject, "stopped", text, f"Start {labels}.", {"names": names})
+    return Fault(subject, "stopped", text, remedy, {"names": names})
 
 
 def _describe_absence(names: list[str], outages: Outages) -> str:

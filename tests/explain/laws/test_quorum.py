@@ -133,3 +133,8 @@ def test_a_task_does_not_point_out_the_learner():
     c.terminal(f"{add('etcd-4', '--learner')}; start etcd-4; skip 3s")
     ending = read_ending(enter(Page(c.show()), "stop etcd-2"))
     assert "2 of 3 members" in ending and "learner" not in ending
+
+
+def test_a_member_that_cannot_run_is_not_offered_as_the_remedy():
+    answer = check_agreement(boot(3), [add("10.0.0.9"), "stop etcd-2"])[1]
+    assert "10.0.0.9 has not started yet" in answer and "Start etcd-2." in answer

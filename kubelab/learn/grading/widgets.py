@@ -5,6 +5,7 @@ What a record claims never earns points. It only decides whether a failure is di
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from functools import partial
 
 from kubelab.learn.exercises import lab
@@ -33,7 +34,8 @@ def grade_attempts(job: Job, name: str, text: str) -> None:
     for attempt in read(name, text):
         if item := tasks.find_item(attempt.item):
             job.record_task_seed(item, attempt.seed)
-            job.grade(item, partial(_grade_attempt, job, item, attempt), attempt.seed)
+            copies = job.task_copies.get(item.id, ())
+            job.grade(item, partial(_grade_attempt, item, attempt, copies), attempt.seed)
         elif (item := incidents.get(attempt.item)) and not attempt.is_partial:
             job.grade(item, partial(_grade_repair, item, attempt))
 
@@ -47,14 +49,14 @@ def _grade_repair(item: GradedItem, attempt: attempts.Attempt) -> Mark:
     return mark._replace(is_disputed=attempt.claims_solved)
 
 
-def _grade_attempt(job: Job, item: GradedItem, attempt: attempts.Attempt) -> Mark:
+def _grade_attempt(item: GradedItem, attempt: attempts.Attempt, copies: Sequence[str] = ()) -> Mark:
     if attempt.solution_shown:
         return Mark(item.id, 0, checks.USED_SOLUTION, checks.USED_SOLUTION)
 
     def replay() -> Stage:
         return attempts.replay(attempt, *locate_task(item)).stage
 
-    stage, copies = replay(), job.task_copies.get(item.id, ())
+    stage = replay()
     mark = checks.grade_task(item, stage, may_be_old=attempt.is_old, replay=replay)
     if attempt.has_work or attempt.claims_solved:
         mark = task_copies.doubt_changed_setup(item, mark, stage, copies)

@@ -29,7 +29,7 @@ MUTATOR_KINDS = ("LimitRange", "MutatingWebhookConfiguration", "MutatingAdmissio
 # Only this many of the user's requests are read, and as many of the components'.
 MAX_CANDIDATES = 300
 # The selector by which `kubectl describe`, unlike `kubectl events`, lists an object's Events.
-DESCRIBED_KIND = re.compile(r"(?=.*involvedObject\.uid=).*involvedObject\.kind=(\w+)")
+DESCRIBED_KIND = re.compile(r"(?=.*involvedObject\.uid=)(?:.*involvedObject\.kind=(\w+))?")
 
 
 class Target(NamedTuple):
@@ -139,11 +139,13 @@ def _choose_read(passages: Sequence[Passage]) -> Passage | None:
     reads = [one for one in passages if one.kind] or list(passages)
     for at in reversed(range(len(reads))):
         if described := DESCRIBED_KIND.match(reads[at].selector):
+            # The real kubectl leaves out the kind when it describes a pod.
+            kind = described[1] or "Pod"
             # A node's Lease follows its Events, and so does a list such as a workload's pods.
             later = [one for one in reads[at + 1 :] if one.kind != "Lease"]
-            if later and later[0].selector and later[0].kind != described[1]:
+            if later and later[0].selector and later[0].kind != kind:
                 del later[0]
-            reads = later or [one for one in reads[:at] if one.kind == described[1]] or reads
+            reads = later or [one for one in reads[:at] if one.kind == kind] or reads
             break
     return reads[-1] if reads else None
 

@@ -90,3 +90,12 @@ def test_helm_is_shown_by_an_object_of_its_chart():
     create_map(c, "shop", HELM)
     c.request("PUT", f"{SECRETS}/{name}", record | {"stringData": {"release": "x"}}, HELM)
     assert "ConfigMap shop" in views.api_server(c).told
+
+
+def test_a_pod_that_the_real_kubectl_describes_is_shown_instead_of_its_events():
+    c, headers = prepare().fork(), {"Kubectl-Session": "1"}
+    uid = c.get("Pod", "client")["metadata"]["uid"]
+    selector = f"involvedObject.name%3Dclient,involvedObject.uid%3D{uid}"
+    c.request("GET", f"{PODS}/client", None, headers)
+    c.request("GET", f"/api/v1/namespaces/default/events?fieldSelector={selector}", None, headers)
+    assert views.api_server(c).frame["path"] == f"{PODS}/client"

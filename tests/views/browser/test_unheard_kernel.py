@@ -111,3 +111,24 @@ def test_a_notebook_that_a_tool_has_run_shows_stills(lab, monkeypatch):
         page.wait_for_function(READY, polling=POLL_MS)
         assert page.locator(".kubelab-still:visible").count() == 2
         assert page.locator(".kl[data-view]").count() == 0
+
+
+@pytest.mark.sweep
+def test_an_open_page_keeps_a_served_clusters_updates_coming(notebook, tmp_path):
+    notebook.cell(
+        "from unittest import mock\n"
+        "from kubelab.views.core.widgets import following\n"
+        "limits = mock.patch.multiple(following, PUSHES_PER_PING=1, MAX_UNANSWERED_PUSHES=1)\n"
+        "limits.start();"
+    )
+    view = notebook.play(START + "c.settle()\nc.show()")
+    try:
+        notebook.cell(f"server = c.serve(kubeconfig={str(tmp_path / 'config')!r})")
+        # The cluster changes after several pings, while no cell is running.
+        notebook.cell(
+            "import threading\n"
+            "threading.Timer(5, c.kubectl, ['create deployment shop --image=nginx']).start()"
+        )
+        view.locator(".kl-drawing text", has_text="shop").first.wait_for()
+    finally:
+        notebook.cell("limits.stop()\nserver.stop()")

@@ -102,7 +102,8 @@ class Session:
 
     def _get_context(self) -> dict[str, str]:
         """Return the current context (see `cmd/config.py`)."""
-        kubeconfig = self.server.kubeconfig or {}
+        # `kustomize` needs no server.
+        kubeconfig = getattr(self.server, "kubeconfig", None) or {}
         name = self.flags.get_string("context") or kubeconfig.get("current-context")
         rows = [row for row in kubeconfig.get("contexts") or () if row["name"] == name]
         return (rows[0].get("context") or {}) if rows else {}

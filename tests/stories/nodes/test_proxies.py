@@ -85,8 +85,11 @@ def test_proxy_errors_name_the_missing_object_or_port(
 
 def test_proxy_forwards_every_http_method(running: Cluster) -> None:
     c = running.fork()
+    # nginx refuses a write to a static file, whereas whoami answers every method.
+    c.apply(pod("whoami", {"name": "c", "image": "traefik/whoami"}))
+    c.run(10)
     for method in ("GET", "HEAD", "OPTIONS", "POST", "PUT", "PATCH", "DELETE"):
-        assert c.request(method, f"{PODS}/web/proxy/").status == 200
+        assert c.request(method, f"{PODS}/whoami/proxy/").status == 200
     assert c.request("HEAD", f"{PODS}/web").status == 405
 
 

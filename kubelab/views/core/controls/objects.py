@@ -12,8 +12,9 @@ from typing import TYPE_CHECKING
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.helpers.podstatus import is_true
-from kubelab.api.objects import Obj, get, key_of, thaw
+from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of, thaw
 from kubelab.api.quantity import to_whole_units
+from kubelab.api.selectors import selector_from_set
 from kubelab.explain.past import find_object
 from kubelab.explain.readers.milestones import get_workload, is_well_formed
 from kubelab.explain.records.outages import Outages
@@ -32,7 +33,11 @@ from kubelab.views.core.controls.control import (
 from kubelab.views.core.controls.manifest_files import pass_text
 from kubelab.views.core.controls.pod_edits import build_patch_pipeline
 from kubelab.views.core.controls.target import Target
-from kubelab.views.core.controls.traffic import list_running_loads, list_traffic_controls
+from kubelab.views.core.controls.traffic import (
+    get_service_url,
+    list_running_loads,
+    list_traffic_controls,
+)
 from kubelab.views.core.inspection.facts import HEAL, format_taint, format_yaml
 
 if TYPE_CHECKING:
@@ -147,7 +152,7 @@ def _list_object_controls(
         more.append(Control("logs", "Logs", run=logs, shows_output=True))
         env = _exec_in(target, "env")
         more.append(Control("env", "Environment variables", run=env, shows_output=True))
-        more.append(_build_request_form(target))
+        more.append(_build_request_form(snapshot, target))
     elif target.kind == "Service":
         *common, change_type = _iter_service_forms(target)
         main = [*list_traffic_controls(cluster, target), *common, *_offer_headless(target)]
@@ -192,14 +197,27 @@ def _build_label_form(target: Target) -> Control:
     )
 
 
-def _build_request_form(pod: Target) -> Control:
+def _suggest_url(snapshot: SnapshotLike, pod: Target) -> str:
+    """Return the URL of a Service that selects a pod, preferably the one with its app's name."""
+    app = get_workload(pod.obj)
+    urls = {
+        name_of(service): get_service_url(service, pod.namespace)
+        for service in snapshot.list("Service")
+        if namespace_of(service) == pod.namespace
+        and (selector := get(service, "spec", "selector"))
+        and selector_from_set(selector).matches(labels_of(pod.obj))
+    }
+    return next(filter(None, (urls.get(app), *urls.values())), f"http://{app or 'example.com'}/")
+
+
+def _build_request_form(snapshot: SnapshotLike, pod: Target) -> Control:
     curl = "curl", "-sSI", "-m", "10"
     form = make_form(
         "request",
         "Send a request from it…",
         # The request is a test of the last change, which must take effect first.
         lambda url: ["settle", _exec_in(pod, *curl, parse_word(url, "the URL"))],
-        make_field("url", "URL", f"http://{get_workload(pod.obj) or 'example.com'}/", 300),
+        make_field("url", "URL", _suggest_url(snapshot, pod), 300),
     )
     return replace(form, text="Send", keeps_failure=True, shows_output=True)
 

@@ -18,10 +18,10 @@ def list_running_loads(cluster: ClusterLike) -> dict[str, str]:
     return {load.spec.url: name for name, load in loads.items() if load.is_running}
 
 
-def get_service_url(service: Obj) -> str:
+def get_service_url(service: Obj, client_namespace: str = "default") -> str:
     """Return the URL of a Service's first port, or an empty string if it has no port."""
     name, namespace, ports = name_of(service), namespace_of(service), get(service, "spec", "ports")
-    host = name if namespace == "default" else f"{name}.{namespace}"
+    host = name if namespace == client_namespace else f"{name}.{namespace}"
     return f"http://{host}:{ports[0]['port']}".removesuffix(":80") + "/" if ports else ""
 
 

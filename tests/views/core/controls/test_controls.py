@@ -545,6 +545,22 @@ def test_a_request_by_name_needs_coredns(page):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(("service", "namespace"), [("vote", "default"), ("front", "poll")])
+def test_a_pods_request_goes_to_the_port_of_its_service(service, namespace):
+    cluster = Cluster(nodes=1)
+    cluster.kubectl("create namespace poll")
+    cluster.kubectl(f"create deployment vote --image=nginx -n {namespace}")
+    flags = f"--name={service} --port=8080 --target-port=80 -n {namespace}"
+    cluster.kubectl(f"expose deployment vote {flags}")
+    cluster.settle()
+    pod = cluster.kubectl(f"get pods -n {namespace} -o name").strip().removeprefix("pod/")
+    page = Page(views.dashboard(cluster))
+    page.select("Pod", f"{namespace}/{pod}")
+    assert page.use("selected-request") == ""
+    assert f"http://{service}:8080/" in page.head["sentence"]["text"]
+
+
+@pytest.mark.slow
 def test_a_restarted_dns_server_is_not_called_stopped(page):
     select_coredns(page)
     page.use("selected-stop")

@@ -58,6 +58,18 @@ def _is_asked(cluster: ClusterLike, role: str) -> bool:
     return kind == "component" and get_role(name) == role
 
 
+def _list_recent_chapters(cluster: ClusterLike, cursor: Cursor) -> list[Chapter]:
+    """List the chapters of an unfinished story, from the cursor's back to the first.
+
+    A tab opens on its component's latest work in any case. Without a detour, Step would then run
+    the rest of the story in search of more.
+    """
+    if cursor.chapter is None or cursor.is_ending:
+        return []
+    chapters = get_story(cluster, cursor.event).outline.chapters
+    return [cursor.chapter, *(one for one in reversed(chapters) if one.position < cursor.order)]
+
+
 # The API server.
 
 
@@ -86,21 +98,14 @@ def _plan_api_server(cluster: ClusterLike, cursor: Cursor) -> Plan | None:
 
 
 def _plan_scheduler(cluster: ClusterLike, cursor: Cursor) -> Plan | None:
-    clicked, milestones = get_desk(cluster).clicked, sort_milestones(cluster, cursor)
-    if _is_asked(cluster, "scheduler") and not cursor.is_ending:
-        # The view would open on its last decision anyway, and Step would then finish the story.
-        chapters = get_story(cluster, cursor.event).outline.chapters
-        for earlier in (one for one in reversed(chapters) if one.position < cursor.order):
-            milestones += sort_milestones(cluster, cursor._replace(chapter=earlier))
-    for milestone in milestones:
-        attempt = _find_attempt(cluster, milestone)
-        if attempt is None:
-            continue
-        pod = get_event_pod(attempt)
-        if clicked and clicked.kind == "Pod" and clicked.key not in (pod, milestone.subject.key):
-            # The user asks about another pod than the chapter's.
-            return None
-        return Plan({"pod": pod}, partial(_list_decision, attempt.id, milestone))
+    clicked = get_desk(cluster).clicked
+    asked = clicked.key if clicked and clicked.kind == "Pod" else ""
+    for chapter in _list_recent_chapters(cluster, cursor):
+        for milestone in sort_milestones(cluster, cursor._replace(chapter=chapter)):
+            attempt = _find_attempt(cluster, milestone)
+            if attempt and asked in ("", get_event_pod(attempt), milestone.subject.key):
+                options = {"pod": get_event_pod(attempt)}
+                return Plan(options, partial(_list_decision, attempt.id, milestone))
     return None
 
 
@@ -154,13 +159,17 @@ def _plan_lookup(cluster: ClusterLike, cursor: Cursor) -> Plan | None:
 
 
 def _plan_rules(cluster: ClusterLike, cursor: Cursor) -> Plan | None:
-    chapter, node = cursor.chapter, get_clicked_node(cluster, "kube-proxy")
+    node = get_clicked_node(cluster, "kube-proxy")
     # The link of a pod or a Service asks for a request from or to that object.
-    if chapter is None or not node:
+    if not node:
         return None
-    if any(one.kind is MilestoneKind.RULES for one in chapter.milestones):
-        return Plan({"url": None, "node": node}, partial(_list_updates, chapter))
     start = _find_program(cluster, _find_last_step(cluster, cursor))
+    for chapter in _list_recent_chapters(cluster, cursor):
+        if any(one.kind is MilestoneKind.RULES for one in chapter.milestones):
+            return Plan({"url": None, "node": node}, partial(_list_updates, chapter))
+        if start:
+            # The chapter's own request comes before an earlier update.
+            break
     if start is None or start.verb not in PROGRAMS:
         return None
     options = {"pod": start.detail.get("pod") or OUTSIDE, "url": start.detail.get("url")}

@@ -142,7 +142,7 @@ class Workbench(View):
                 view.player.show_detour(Detour(tuple(stages)))
         elif tab == "node" and self.tab == MAP and get_clicked_node(self.cluster, *NODE_ROLES):
             # The same click stands for another pod in another chapter.
-            self._open_afresh(tab)
+            self._open_afresh(tab).change(every_chapter=True)
         elif tab == "controllers":
             # Step would otherwise pass the chapters of the scheduler and the kubelets unseen.
             self.select("tab", tab).innermost.change(every_chapter=True)

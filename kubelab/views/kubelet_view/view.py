@@ -53,7 +53,12 @@ from kubelab.views.core.inspection.topic import Topic
 from kubelab.views.core.stepping.tour import list_checked_change
 from kubelab.views.core.view import Kind, View
 from kubelab.views.kubelet_view import lives, station, strip
-from kubelab.views.kubelet_view.chapters import describe_pod, is_about_routing, list_pod_chapters
+from kubelab.views.kubelet_view.chapters import (
+    add_other_chapters,
+    describe_pod,
+    is_about_routing,
+    list_pod_chapters,
+)
 from kubelab.views.kubelet_view.containers import stop_container
 from kubelab.views.kubelet_view.duties import add_duties
 from kubelab.views.kubelet_view.events import list_pod_events
@@ -641,7 +646,10 @@ def format_title(data: dict[str, Any]) -> str:
 def list_chapters(
     cluster: ClusterLike, story: Story, options: Mapping[str, object]
 ) -> list[Chapter]:
-    """Return the chapters for one pod, or for all pods if none was chosen."""
+    """Return the chapters for one pod, or for all pods if none was chosen.
+
+    A tab that the user has opened from the map has `every_chapter`, and so keeps step with it.
+    """
     pod = str(options["pod"] or "")
     chapters = list_pod_chapters(cluster, story, pod) if pod else story.list_chapters(cluster)
     # A question has chosen this tab for the whole of its story.
@@ -650,6 +658,8 @@ def list_chapters(
     known = story.outline.duties
     if pod not in known or known[pod][:2] != (story.seen, chapters):
         known[pod] = story.seen, chapters, add_duties(cluster, story, chapters, pod)
+    if options.get("every_chapter"):
+        return add_other_chapters(known[pod][2], story.list_chapters(cluster))
     return list(known[pod][2])
 
 

@@ -164,12 +164,30 @@ def test_the_scheduler_opens_on_the_queue_of_the_clicked_pod(base):
 
 
 @pytest.mark.slow
-def test_the_schedulers_question_leads_to_the_last_decision_in_a_later_chapter(base):
-    page = step_to(begin(base, CREATE), "Ready")
-    follow_link(page, "scheduler", "scheduler")
-    assert "from its queue" in get_headline(page)
+@pytest.mark.parametrize("way", ["question", "tab", "pod"])
+def test_the_scheduler_opens_on_an_earlier_decision_in_a_later_chapter(base, way):
+    page = step_to(begin(base, CREATE), "Scheduled")
+    pod = page.live.view.cursor.chapter.milestones[-1].subject.key
+    step_to(page, "Ready")
+    if way == "question":
+        follow_link(page, "scheduler", "scheduler")
+    else:
+        page.select(*(("Pod", pod) if way == "pod" else ("", "")))
+        page.select("tab", "scheduler")
+    name = pod.partition("/")[2] if way == "pod" else ""
+    assert f"{name} from its queue" in get_headline(page)
     press(page, "back")
     assert page.head["tab"] == "map" and "Ready" in get_headline(page)
+
+
+@pytest.mark.slow
+def test_kube_proxy_opens_on_its_last_update_in_a_later_chapter(base):
+    page = step_to(begin(base, STORIES["rollout"][0]), "Scaled down")
+    chapter = get_headline(page)
+    follow_link(page, "kube-proxy/node-2", "request")
+    assert "kube-proxy on node-2 adds a rule" in get_headline(page)
+    press(page)
+    assert (page.head["tab"], get_headline(page)) == ("map", chapter)
 
 
 @pytest.mark.slow
@@ -222,6 +240,36 @@ def test_a_kubelet_opens_on_its_node_and_on_the_chapters_pod(base):
     press(page := begin(base, "add_node"), "finish")
     follow_link(page, "kubelet/node-4", "node")
     assert get_headline(page) == "Node node-4 has no pods."
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "node", mark_others(["node-1", "node-2", "node-3"], "sweep", keep=["node-3"])
+)
+def test_a_kubelet_passes_no_chapter_of_the_map_unseen(base, node):
+    page, plain = (step_to(begin(base, STORIES["rollout"][0]), "Ready") for _ in range(2))
+    follow_link(page, f"kubelet/{node}", "node")
+    assert list_labels(page)[page.head["chapters"]["at"]] == "Ready"
+    for _ in range(4):
+        press(page), press(plain)
+    page.select("tab", "map")
+    assert get_headline(page) == get_headline(plain)
+
+
+@pytest.mark.slow
+def test_a_kubelet_keeps_the_order_of_chapters_that_overlap(base):
+    apps = (
+        f"kubectl create deployment {name} --image=redis --dry-run=client -o yaml"
+        for name in "abcde"
+    )
+    cluster = base.fork()
+    manifest = "\n---\n".join(str(cluster.kubectl(line.removeprefix("kubectl "))) for line in apps)
+    cluster.terminal_session.write_file("/home/learner/apps.yaml", manifest)
+    page = step_to(begin(cluster, "kubectl apply -f apps.yaml"), "Scheduled")
+    follow_link(page, "kubelet/node-1", "node")
+    press(page, "finish")
+    labels = list_labels(page)
+    assert "ReplicaSet created" not in labels[labels.index("Pods created") :]
 
 
 @pytest.mark.slow

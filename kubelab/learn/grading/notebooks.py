@@ -223,7 +223,9 @@ class CodeGrader:
             self.job.grade(item, partial(checks.grade_task, item, stage))
 
     def _grade_final_state(self, item: GradedItem, stage: Stage) -> Mark:
-        if len(stage.cluster.trace) != stage.since or stage.runner.answer:
+        # `kubectl config` leaves no event in the trace.
+        has_own_config = stage.cluster.kubeconfig != stage.before.cluster.kubeconfig
+        if len(stage.cluster.trace) != stage.since or stage.runner.answer or has_own_config:
             mark, copies = checks.grade_task(item, stage), self.job.task_copies.get(item.id, ())
             return task_copies.doubt_changed_setup(item, mark, stage, copies)
         return _grade_untouched(item, self.cells, needs_outputs=self.job.format == "notebook")

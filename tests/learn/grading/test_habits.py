@@ -10,7 +10,7 @@ from kubelab.learn.packs import course, packs
 from kubelab.learn.packs.playing import checks, helm, namespaces
 from kubelab.learn.packs.playing.stage import Stage
 from kubelab.tools.terminal.command_text import split_commands
-from tests.learn.grading.hand_ins import grade
+from tests.learn.grading.hand_ins import grade, make_notebook, write_files
 from tests.learn.tasks.classroom import open_buttons
 from tests.support.tiers import mark_others
 
@@ -127,3 +127,15 @@ def test_a_cheat_fails_check_and_earns_nothing(id, number):
     task = type_answer(id, COURSE_ITEMS[id].cheats[number])
     assert not task.check()
     assert hand_in(task) in ("0", "")
+
+
+def test_code_that_only_changes_the_kubeconfig_earns_its_mark():
+    check = "{that: t, kubectl: 'config view --minify -o jsonpath={..namespace}', says: shop}"
+    task = f"kind: Task\ntitle: t\ntext: t\nstart: {{nodes: 1}}\nchecks: [{check}]\n"
+    write_files(Path.cwd(), {"week/switch.yaml": task})
+    notebook = make_notebook(
+        "from kubelab.learn import challenge\nc = challenge('week/switch').cluster",
+        "c.kubectl('config set-context --current --namespace=shop')",
+    )
+    files = {"ada/week/switch.yaml": task, "ada/week.ipynb": notebook}
+    assert grade(Path.cwd(), "week/switch", files)["ada"]["points"] == "1"

@@ -56,13 +56,21 @@ class Job:
         job.items = [GradedItem(*fields) for fields in job.items]
         return job
 
-    def grade(self, item: GradedItem, check: Callable[[], Mark], seed: int | None = None) -> None:
+    def grade(
+        self,
+        item: GradedItem,
+        check: Callable[[], Mark],
+        seed: int | None = None,
+        *,
+        claims_pass: bool = False,
+    ) -> None:
         """Run a check and record its mark, unless the item has already passed.
 
-        `seed` is the one with which the student started the task.
+        `seed` is the one with which the student started the task. `claims_pass` says that they saw
+        it pass, which disputes any failure, even that of a replay that raises an exception.
         """
         if item.id not in self.passed:
-            mark = keep_former_mark(lambda: self.run_check(item, check))
+            mark = keep_former_mark(lambda: self.run_check(item, check), claims_pass=claims_pass)
             self.record(mark if seed is None else self._check_seed(item, seed, mark))
 
     def run_check(self, item: GradedItem, check: Callable[[], Mark]) -> Mark:

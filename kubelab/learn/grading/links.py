@@ -99,7 +99,9 @@ def _grade_link(job: Job, item: GradedItem, link: dict[str, object]) -> Mark:
     try:
         replay = playground.on_restore(link, trusted=True)
     except ValueError as error:
-        return flag_item(item, f"The link could not be replayed: {error}.")
+        # The link was made in a playground that could start its task.
+        reason = f"The link could not be replayed: {error}."
+        return flag_item(item, reason)._replace(is_disputed=True)
     assert playground.task is not None
     if playground.task.has_used_solution:
         return Mark(item.id, 0, checks.USED_SOLUTION, checks.USED_SOLUTION)

@@ -1,6 +1,6 @@
 """Grade the recorded work on tasks and incidents, by replaying it on a new cluster.
 
-What a record claims never earns points. It only decides whether a failure is disputed.
+A claimed pass earns no points by itself. It flags a failure, and lets former behavior count.
 """
 
 from __future__ import annotations
@@ -35,9 +35,12 @@ def grade_attempts(job: Job, name: str, text: str) -> None:
         if item := tasks.find_item(attempt.item):
             job.record_task_seed(item, attempt.seed)
             copies = job.task_copies.get(item.id, ())
-            job.grade(item, partial(_grade_attempt, item, attempt, copies), attempt.seed)
+            check = partial(_grade_attempt, item, attempt, copies)
+            job.grade(item, check, attempt.seed, claims_pass=attempt.claims_solved)
         elif (item := incidents.get(attempt.item)) and not attempt.is_partial:
-            job.grade(item, partial(_grade_repair, item, attempt))
+            job.grade(
+                item, partial(_grade_repair, item, attempt), claims_pass=attempt.claims_solved
+            )
 
 
 def _grade_repair(item: GradedItem, attempt: attempts.Attempt) -> Mark:
@@ -45,8 +48,7 @@ def _grade_repair(item: GradedItem, attempt: attempts.Attempt) -> Mark:
     assert isinstance(incident, Incident)
     actions.repeat_actions(get_journal(incident.cluster), attempt.commands)
     mark = checks.grade_incident(item, incident.cluster)
-    mark = mark if mark.share else checks.doubt_failure(item, mark, REPLAY_FAILS)
-    return mark._replace(is_disputed=attempt.claims_solved)
+    return mark if mark.share else checks.doubt_failure(item, mark, REPLAY_FAILS)
 
 
 def _grade_attempt(item: GradedItem, attempt: attempts.Attempt, copies: Sequence[str] = ()) -> Mark:
@@ -63,7 +65,7 @@ def _grade_attempt(item: GradedItem, attempt: attempts.Attempt, copies: Sequence
     may_be_stricter = attempt.claims_solved and not (attempt.is_partial or mark.needs_review)
     if may_be_stricter and mark.share < 1 and task_copies.fails_only_added_checks(stage, copies):
         return mark._replace(reason=f"{task_copies.ADDED_CHECK} {mark.reason}")
-    return _flag_doubts(item, attempt, mark)._replace(is_disputed=attempt.claims_solved)
+    return _flag_doubts(item, attempt, mark)
 
 
 def _flag_doubts(item: GradedItem, attempt: attempts.Attempt, mark: Mark) -> Mark:

@@ -202,3 +202,15 @@ def test_a_shop_that_answers_404_earns_nothing():
     saved = open_buttons().save(isHandIn=True)
     row = grade(Path.cwd(), task.id, {"ada.zip": saved}, "--time-limit", "600")["ada"]
     assert row["points"] == "" and ONLY_FORMERLY in row["comments"]
+
+
+@pytest.mark.parametrize("form", ["checked", "unchecked", "link"])
+def test_a_pass_keeps_its_mark_if_only_former_behavior_can_start_the_task(form):
+    setup = f"kubectl create cronjob old --image=busybox --schedule=@daily\n    {DELETE}"
+    pack = {"week/tidy.yaml": TIDY.replace("  do: ", f"  do: |\n    {setup}\n    ")}
+    lines = [f"{DELETE} --all", *(["check"] if form == "checked" else [])]
+    with replaying(before=(0, 11)):
+        files = work_on(pack, "week/tidy", *lines)
+        if form == "link":
+            files = {"link.txt": make_link("week/tidy", *lines)}
+    assert grade_with({}, "week/tidy", files)[0] == ("" if form == "unchecked" else "1")

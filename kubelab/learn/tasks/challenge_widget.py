@@ -15,6 +15,7 @@ from kubelab.cluster.cluster import Cluster
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.items import TASK, Check, Item, Script
 from kubelab.learn.packs.loading.source import PackError
+from kubelab.learn.packs.playing import namespaces
 from kubelab.learn.packs.playing.checks import (
     SETTLE_SECONDS,
     CheckResult,
@@ -23,7 +24,6 @@ from kubelab.learn.packs.playing.checks import (
     pin_namespace,
 )
 from kubelab.learn.packs.playing.feedback import format_results, list_goals
-from kubelab.learn.packs.playing.namespaces import add_namespace
 from kubelab.learn.packs.playing.stage import SetupError
 from kubelab.learn.packs.results.progress import get_progress_store
 from kubelab.learn.packs.results.rendering import BOX, Note, Renderable, escape_controls, is_static
@@ -236,7 +236,13 @@ class Challenge(Renderable):
         runner.run(Script("", steps[:last]))
         runner.cluster.history.end = float("inf")
         (step,) = runner.fill_roles(Script("", (steps[last],)))
-        command = add_namespace(runner.substitute_commands(step.shown), runner.namespace)
+        command = runner.substitute_commands(step.shown)
+        namespace = runner.overrides.get(namespaces.find_context(command), "")
+        command = namespaces.add_namespace(command, namespace)
+        if runner.cluster.kubeconfig:
+            # Unlike a check, the terminal would act as the user of the learner's context.
+            config = namespaces.build_admin_config(runner.cluster, runner.get_namespace())
+            runner.cluster.kubeconfig = config
         if step.stdin:
             command += f" <<< {shlex.quote(step.stdin)}"
         twin, start = self._open_fork(runner.cluster), len(runner.cluster.trace)

@@ -180,7 +180,7 @@ def _find_failing_check(report: SelfTestResult, stage: Stage, runner: Runner) ->
 
     All checks that have never failed are run. The others are run only until one fails.
     """
-    if namespaces.find_override(runner.cluster, stage.before.cluster):
+    if namespaces.find_overrides(runner.cluster, stage.before.cluster):
         # Such a cheat has to fail in two namespaces.
         results = checks.iter_checks(runner, stage.before, explains=False)
         failures = {number: one.check for number, one in enumerate(results) if not one.holds}

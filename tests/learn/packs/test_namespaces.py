@@ -110,3 +110,60 @@ def test_files_that_were_applied_in_another_namespace_lead_back_to_a_pass(monkey
     for line in (text.split("To switch back, type `")[1].split("`")[0], "kubectl apply -f app/"):
         task.journal.type("feed", line)
     assert task.check()
+
+
+@pytest.mark.parametrize(
+    "asks",
+    [
+        "kubectl: get deployment web --context=kubelab",
+        "kubectl: --context kubelab get deployment web",
+        f"after: kubectl config use-context kubelab, {HAS_WEB}",
+    ],
+)
+def test_a_context_of_the_task_keeps_its_initial_namespace(tmp_path, asks):
+    pack = write_task(tmp_path, asks)
+    assert check(pack, CREATE, SWITCH)[1] is None
+    assert check(pack, SWITCH, CREATE)[1] is None
+    assert check(pack, SWITCH)[1] is not None
+
+
+def test_a_failure_in_a_named_context_gives_a_command_that_works(tmp_path):
+    pack = write_task(
+        tmp_path, "kubectl: get deployment web --context=kubelab -o name, says: other"
+    )
+    stage, finding = check(pack, CREATE, SWITCH)
+    assert not stage.runner.kubectl(finding.command)[0]
+
+
+@pytest.mark.parametrize(
+    ("asks", "namespace"),
+    [
+        ("wait: deployment/web condition=ReplicaFailure, within: 1", "default"),
+        ("kubectl: exec deploy/web -- cat /missing", "shop"),
+    ],
+)
+def test_a_setup_that_switches_the_namespace_hides_no_object(tmp_path, asks, namespace):
+    pack = write_task(tmp_path, asks, setup=f"kubectl create namespace shop\n{SWITCH}")
+    stage, finding = check(pack, f"{CREATE} -n {namespace}", "settle")
+    assert "no deployment" not in finding.observation
+    assert ("web" in finding.command) and "NotFound" not in stage.runner.kubectl(finding.command)[2]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("change", ["unset current-context", "set-context --current --user=guest"])
+def test_a_story_runs_as_its_check_does(tmp_path, monkeypatch, change):
+    monkeypatch.setenv("KUBELAB_STILL", "1")
+    manifest = "{apiVersion: v1, kind: ConfigMap, metadata: {name: theme}}"
+    after = f'"kubectl apply -f - <<EOF\\n{manifest}\\nEOF"'
+    write_task(tmp_path, f"story: s, after: {after}, {HAS_WEB}")
+    task = learn.challenge(str(tmp_path / "task.yaml"))
+    for line in (
+        SWITCH,
+        "kubectl config set-credentials guest --token=a",
+        f"kubectl config {change}",
+    ):
+        task.journal.type("feed", line)
+    kubeconfig = task.cluster.kubeconfig
+    task.on_command({"do": "story-1"})
+    assert task.view.innermost.cluster.kubectl("get configmap theme -n default")
+    assert task.cluster.kubeconfig == kubeconfig

@@ -167,7 +167,7 @@ def iter_checks(
         trial = replace(check, reports=()) if has_failed else check
         error = run_check(later, trial, runner, before)
         is_first_failure = error is not None and not has_failed
-        if is_first_failure and runner.namespace and _all_hold(later, learners, before):
+        if is_first_failure and runner.overrides and _all_hold(later, learners, before):
             for other in runner.item.checks[number:]:
                 yield CheckResult(other, is_in_learners_namespace=True)
             return
@@ -186,7 +186,7 @@ def iter_checks(
 def pin_namespace(runner: Runner, before: InitialState) -> Runner:
     """Return a runner on the same cluster, whose kubectl uses the task's initial namespace."""
     pinned = copy(runner)
-    pinned.namespace = namespaces.find_override(runner.cluster, before.cluster)
+    pinned.overrides = namespaces.find_overrides(runner.cluster, before.cluster)
     return pinned
 
 
@@ -199,12 +199,13 @@ def _adapt_to_namespace(
     error: CheckFailedError, check: Check, runner: Runner, before: InitialState
 ) -> Finding:
     """Make a finding's command work in the learner's namespace, and point to work done there."""
-    finding, current = error.finding, namespaces.get_default_namespace(runner.cluster)
+    finding, context = error.finding, namespaces.find_context(error.finding.command)
     # Only kubectl follows a context. For the other kinds of checks, a plain name is in `default`.
-    implied = runner.namespace if check.look.kind == "kubectl" else "default"
-    if finding.is_remedy or implied == current:
+    is_kubectl = context or check.look.kind == "kubectl"
+    implied = runner.get_namespace(finding.command) if is_kubectl else "default"
+    if finding.is_remedy or implied == namespaces.get_default_namespace(runner.cluster, context):
         return finding
-    if runner.namespace:
+    if "" in runner.overrides and not context:
         # This outranks the advice to press Apply, which would use the wrong namespace again.
         subject = f"{error.looked_at} {finding.command}"
         advice = namespaces.explain_misplacement(runner.cluster, before.cluster, subject)
@@ -388,6 +389,9 @@ def _format_target(what: str) -> str:
 def _build_state_failure(runner: Runner, what: str, wanted: str) -> CheckFailedError:
     """Describe an object using the columns that `kubectl get` prints."""
     target = _format_target(what)
+    if _parse_name(what)[1] == "default" != runner.get_namespace():
+        # The task has started in another namespace than the one that a plain name implies.
+        target += " -n default"
     _, out, err = runner.kubectl(f"get {target}")
     rows = [re.split(r" {2,}", line) for line in out.splitlines()]
     if len(rows) != 2 or len(rows[0]) > len(rows[1]):
@@ -427,7 +431,7 @@ def _check_kubectl(runner: Runner, spec: CheckSpec, _: InitialState) -> None:
         _check_command_output(f"kubectl {spec.what}", spec.wants, status, out, err)
     except CheckFailedError as error:
         if status and (target := _EXEC.match(command)):
-            _require_running(runner, target[2], target[1] or target[3])
+            _require_running(runner, target[2], target[1] or target[3] or runner.get_namespace())
         command, has_template = _TEMPLATE.subn(" -o wide", command)
         if has_template:
             command = re.sub(r"^get (\w\S* \w\S*) -o wide$", r"describe \1", command)
@@ -751,7 +755,7 @@ def _check_rebuild(runner: Runner, spec: CheckSpec, before: InitialState) -> Non
     """Apply the learner's manifests to the initial cluster, and run the other checks there."""
     others = tuple(check for check in runner.item.checks if check.look.kind != spec.kind)
     rebuilt = runner.copy_for(fork_cluster(before.cluster))
-    rebuilt.item, rebuilt.namespace = replace(runner.item, checks=others), ""
+    rebuilt.item, rebuilt.overrides = replace(runner.item, checks=others), {}
     what, wanted = f"the files in {spec.what}/", "them to pass the other checks"
     steps = (f"kubectl apply -f {spec.what}/",)
     try:

@@ -3,35 +3,56 @@
 from __future__ import annotations
 
 import re
+from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import get
+from kubelab.api.objects import get, thaw
 from kubelab.learn.packs.playing import changes, neighbors
-from kubelab.tools.kubeconfig.loader import find_entry
+from kubelab.tools.kubeconfig.loader import LIST_FIELDS, find_entry
+from kubelab.tools.kubectl.identity import build_default_config
 
-_CONTEXT_FLAG = re.compile(r"(?:^| )--context[ =]")
+_CONTEXT_FLAG = re.compile(r"""(?:^| )--context[ =]['"]?([^\s'"]+)""")
 # A manifest may name its own namespace, which `-n` must not contradict.
-_CHOOSES_NAMESPACE = re.compile(
-    r" (?:-n|--namespace[ =]|-A\b|--all-namespaces|--context[ =]|-f |--filename|-k )"
-)
+_CHOOSES_NAMESPACE = re.compile(r" (?:-n|--namespace[ =]|-A\b|--all-namespaces|-f |--filename|-k )")
 
 
-def get_default_namespace(cluster: ClusterLike) -> str:
-    """Return the namespace of the current context."""
+def get_default_namespace(cluster: ClusterLike, name: str = "") -> str:
+    """Return the namespace of a context, by default the current one."""
     config = cluster.kubeconfig or {}
-    context = find_entry(config, "contexts", config.get("current-context", ""))
+    context = find_entry(config, "contexts", name or config.get("current-context", ""))
     return get(context, "context", "namespace") or "default"
 
 
-def find_override(cluster: ClusterLike, start: ClusterLike) -> str:
-    """Return the namespace with which a task started, if the learner has left it."""
-    namespace = get_default_namespace(start)
-    return "" if namespace == get_default_namespace(cluster) else namespace
+def find_overrides(cluster: ClusterLike, start: ClusterLike) -> dict[str, str]:
+    """Return the initial namespace of each of a task's contexts that now has another one.
+
+    The empty name stands for the current context. The learner's own contexts are left out.
+    """
+    contexts = (start.kubeconfig or build_default_config()).get("contexts") or ()
+    names = "", *(entry["name"] for entry in contexts)
+    initial = {name: get_default_namespace(start, name) for name in names}
+    return {
+        name: namespace
+        for name, namespace in initial.items()
+        if namespace != get_default_namespace(cluster, name)
+    }
 
 
-def names_context(arguments: str) -> bool:
-    """Check whether kubectl's arguments select a context, which has its own namespace."""
-    return bool(_CONTEXT_FLAG.search(arguments.partition(" -- ")[0]))
+def find_context(arguments: str) -> str:
+    """Return the context that kubectl's arguments name, or an empty string."""
+    flag = _CONTEXT_FLAG.search(arguments.partition(" -- ")[0])
+    return flag[1] if flag else ""
+
+
+def build_admin_config(cluster: ClusterLike, namespace: str) -> dict[str, Any]:
+    """Return the learner's kubeconfig with a new current context, which is the administrator's."""
+    config, admin = thaw(cluster.kubeconfig or {}), build_default_config("kubelab-check")
+    admin["contexts"][0]["context"]["namespace"] = namespace
+    return {
+        **config,
+        **admin,
+        **{key: [*admin[key], *(config.get(key) or ())] for key in LIST_FIELDS},
+    }
 
 
 def add_namespace(command: str, namespace: str) -> str:

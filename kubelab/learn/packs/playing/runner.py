@@ -15,7 +15,7 @@ from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.api.client.verbs import run_verb
-from kubelab.api.objects import Obj
+from kubelab.api.objects import Obj, get
 from kubelab.learn.packs.items import Evidence, Item, Script, ScriptCommand
 from kubelab.learn.packs.loading import scripts
 from kubelab.learn.packs.loading.parser import substitute_variables
@@ -34,7 +34,8 @@ if TYPE_CHECKING:
 MAX_EVENTS = 60_000
 MAX_PROBE_SECONDS = 3600
 ROLE = re.compile(r"\$(leader|follower\d?)\b")
-SWITCHES_CONTEXT = re.compile(r"\bconfig (?:use|set-context .*--namespace)")
+USES_CONTEXT = re.compile(r"\bconfig use")
+SETS_NAMESPACE = re.compile(r"\bconfig set-context .*--namespace")
 
 
 class CommandResult(NamedTuple):
@@ -97,8 +98,8 @@ class Runner:
     def __init__(self, cluster: Cluster, item: Item, answer: str = "", cause: str = "") -> None:
         self.cluster, self.item = cluster, item
         self.answer, self.cause = answer, cause
-        # The namespace of kubectl, if it is not that of the cluster's current context.
-        self.namespace = ""
+        # The namespaces that replace those of some contexts, as `find_overrides` returns them.
+        self.overrides: Mapping[str, str] = {}
         self.done: list[CommandResult] = []
         self.evidence: list[Evidence] = []
         # Returns the learner's files, if the task has a folder of `manifests`.
@@ -113,7 +114,7 @@ class Runner:
     def copy_for(self, cluster: Cluster) -> Runner:
         """Return a runner on another cluster, with the same answers and files."""
         runner = Runner(cluster, self.item, self.answer, self.cause)
-        runner.read_manifests, runner.namespace = self.read_manifests, self.namespace
+        runner.read_manifests, runner.overrides = self.read_manifests, self.overrides
         return runner
 
     def run(self, script: Script, *, strict: bool = True) -> None:
@@ -197,16 +198,27 @@ class Runner:
 
     def kubectl(self, args: str, stdin: str = "") -> tuple[int, str, str]:
         """Run the built-in kubectl and return its exit status, stdout and stderr."""
-        namespace = "" if namespaces.names_context(args) else self.namespace
+        namespace = self.overrides.get(namespaces.find_context(args), "")
         kubeconfig = self.cluster.kubeconfig
         with filesystem.restrict_to_directory(
             self.item.folder, partial(substitute_variables, names=self.item.names)
         ):
             result = commands.execute(self.cluster, args, stdin, namespace)
-        if self.cluster.kubeconfig is not kubeconfig and SWITCHES_CONTEXT.search(args):
-            # The script has chosen the namespace for its later commands.
-            self.namespace = ""
+        if self.overrides and self.cluster.kubeconfig is not kubeconfig:
+            # A script can choose the namespace for its later commands.
+            if USES_CONTEXT.search(args):
+                current = get(self.cluster.kubeconfig, "current-context")
+                self.overrides = {**self.overrides, "": self.overrides.get(current, "")}
+            elif SETS_NAMESPACE.search(args):
+                self.overrides = {}
         return result
+
+    def get_namespace(self, args: str = "") -> str:
+        """Return the namespace in which a kubectl command without `-n` runs."""
+        context = namespaces.find_context(args)
+        return self.overrides.get(context) or namespaces.get_default_namespace(
+            self.cluster, context
+        )
 
     def substitute_commands(self, text: str) -> str:
         """Replace each `$(…)` in a text with the command's output."""

@@ -288,7 +288,7 @@ class Stage:
 
 def find_true_options(runner: Runner, before: InitialState) -> str:
     """Run a question's commands, and return the letters of the options that are then true."""
-    runner.namespace = namespaces.find_override(runner.cluster, before.cluster)
+    runner.overrides = namespaces.find_overrides(runner.cluster, before.cluster)
     runner.run(runner.item.broken)
     return check_options(runner, before)
 

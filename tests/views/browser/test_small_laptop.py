@@ -56,10 +56,15 @@ def test_a_question_and_a_task_need_no_scrolling(lab):
 
     task = run_cell(lab, page, 1)
     assert "etcd-4" in task.drawn and list_unseen(task.root, ".kl-task-text", *PARTS) == []
-    assert "Press End" in task.press("Hint").use("start-etcd-2").use("add-member").error
+    task.press("Hint")
+    for name in ("etcd-2", "etcd-4"):
+        task.type(f"etcdctl member remove $(etcdctl member list | grep {name} | cut -d, -f1)")
+    task.type("etcdctl member add etcd-5 --peer-urls=http://etcd-5:2380").type("start etcd-5")
+    # A new member counts as started once it has published its name.
+    assert "Press End" in task.use("add-member").error
     end = "[aria-label='Skip to the end of the story']"
     assert list_unseen(task.root, ".kl-task-text", ".kl-refusal", end, *PARTS[1:]) == []
     error, picture = (task.root.locator(one).bounding_box() for one in (".kl-refusal", PARTS[1]))
     assert error["y"] + error["height"] <= picture["y"]
-    assert task.finish().use("add-member").error == "" and "etcd-5" in task.finish().drawn
+    assert task.finish().use("add-member").error == "" and "etcd-2" in task.finish().drawn
     assert lab.failures(page) == []

@@ -12,7 +12,6 @@ from types import SimpleNamespace
 from typing import Any, NamedTuple
 
 from kubelab.api import kinds
-from kubelab.api.etcd_events import Membership
 from kubelab.api.helpers.podresources import get_pod_requests
 from kubelab.api.objects import Obj, freeze, get
 from kubelab.control_plane.scheduler.decision import Decision, PluginScores
@@ -110,8 +109,6 @@ class Parts:
         self.components |= dict.fromkeys(
             ("etcd-1", "apiserver-1", "controller-manager", "scheduler", "kubelet/node-1", "you")
         )
-        founding = Membership(voters=("etcd-1",), is_founding=True)
-        self.components["etcd-1"] = SimpleNamespace(memberships=(founding,), first_start=0)
         self.seq = 0
         self.replacements = {}
         self.holds = HoldLog()

@@ -66,6 +66,8 @@ class ClientRequest(NamedTuple):
     # Whether any server certificate is accepted, regardless of who signed it.
     trusts: bool = False
     started_ns: int = 0
+    # How long the lookup took. Only HTTP clients count it, whereas ping does not.
+    lookup_ns: int = 0
 
 
 class PodClients(Component):
@@ -295,13 +297,15 @@ class PodClients(Component):
             if kernel is None or kernel.select_source(errand.source, address)
         )
         errand = errand._replace(resolution=resolution, addresses=reachable)
+        if errand.program == "curl":
+            errand = errand._replace(lookup_ns=self.now - errand.started_ns)
         if not reachable:
             del self.errands[number]
             words = f"Could not resolve host: {errand.host}"
             text = f"curl: (6) {words}" if errand.program == "curl" else words
             exchange = Exchange(0, "", None, _build_dns_hops(self.node, resolution), text)
             self._note_error(errand.token, text, errand.host)
-            exchange = exchange._replace(resolution=resolution, elapsed_ns=self._measure(errand, 0))
+            exchange = exchange._replace(resolution=resolution, elapsed_ns=errand.lookup_ns)
             self.send(errand.reply_to, "finished", errand.token, exchange)
             return
         self._connect(number, errand)
@@ -363,7 +367,7 @@ class PodClients(Component):
             exchange = Exchange(
                 0, body, outcome.pod or None, hops, "", payload, errand.resolution, address
             )
-        exchange = exchange._replace(elapsed_ns=self._measure(errand, outcome.elapsed_ns))
+        exchange = exchange._replace(elapsed_ns=errand.lookup_ns + outcome.elapsed_ns)
         self.note(program=errand.program, pod=errand.pod, host=errand.host, port=errand.port)
         self.note(status=exchange.status, answered_by=exchange.pod)
         self._note_tool(errand.program, errand.reply_to, errand.token)
@@ -377,10 +381,6 @@ class PodClients(Component):
             self.note(server_error=server_error)
         self._note_load(errand)
         self.send(errand.reply_to, "finished", errand.token, exchange)
-
-    def _measure(self, errand: ClientRequest, connection_ns: int) -> int:
-        """Return a request's duration. An HTTP client counts its lookup, but ping does not."""
-        return self.now - errand.started_ns if errand.program == "curl" else connection_ns
 
     def _note_tool(self, program: str, reply_to: str, token: object) -> None:
         """Record the command that sent a request. The user's own HTTP requests are curl's."""

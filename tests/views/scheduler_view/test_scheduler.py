@@ -429,7 +429,21 @@ def test_later_decisions_recall_the_preemption(crowded):
     view.step()
     assert "nominated for node-1" in drawn_text(view, "pod")
     assert "nominated" in drawn_text(view, "node/node-1")
-    assert re.search(r"until they are gone: (a|b|a and b)\.$", drawn_text(view, "terminating"))
+    waiting = r"wait for the termination of (a|b|a and b), which it has preempted on node-1\.$"
+    assert re.search(waiting, drawn_text(view, "no-preemption"))
+
+
+def test_a_pod_that_fits_nowhere_is_told_of_terminating_pods():
+    cluster = settled(1)
+    container = "{name: c, image: busybox, args: [sleep, '999'], resources: {requests: {cpu: 3}}}"
+    pod = f"apiVersion: v1\nkind: Pod\nspec: {{containers: [{container}]}}\nmetadata:\n  name: "
+    cluster.apply(f"{pod}old")
+    cluster.settle()
+    cluster.kubectl("delete pod old --wait=false")
+    cluster.apply(f"{pod}new")
+    cluster.run(0.1)
+    note = drawn_text(views.scheduler(cluster, "new"), "terminating")
+    assert note == "Terminating pods take up room until they are gone: old."
 
 
 @pytest.mark.parametrize(

@@ -91,7 +91,9 @@ def test_a_restored_work_file_gets_the_points_of_its_release(path, tmp_path):
     arguments = grading / "assignment.yaml", grading / "hand-ins", "--output", tmp_path / "out"
     assert main(["grade", *map(str, arguments)]) == 0
     points = [read_grades(one)[path.stem]["points"] for one in (tmp_path / "out", grading)]
-    assert points[0] == points[1]
+    # Corrected checks reject Eve's recorded passes, which leaves her total to the teacher's review.
+    is_rejected = (path.parents[2].name, path.stem) == ("e4e5a75", "eve")
+    assert points[0] == ("" if is_rejected else points[1])
 
 
 @pytest.mark.slow

@@ -21,7 +21,7 @@ def test_a_task_is_solved_on_the_page(notebook: Notebook) -> None:
     assert f"http://{app}/" in task.inner_text()
 
     def press(button: str) -> str:
-        said = task.locator("> [aria-live]")
+        said = task.locator("> [aria-live]:has(.klq-said)")
         before = said.inner_text()
         cell.get_by_role("button", name=button, exact=True).click()
         expect(said).not_to_have_text(before, use_inner_text=True)

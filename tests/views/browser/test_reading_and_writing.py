@@ -106,10 +106,11 @@ def test_the_suggestion_stays_while_it_is_followed(stage):
 
 
 @pytest.mark.sweep
-def test_the_error_of_a_suggested_write_leaves_the_player_free(stage):
+def test_an_error_after_a_suggested_write_leaves_the_player_free(stage):
     bench = Bench(stage.show(learn.what_if("etcd/leader-dies", tabs=False), "bench").root)
     bench.press("Skip").finish().use("stop-etcd-1")
-    assert "deadline exceeded" in bench.press("Write").error
+    assert "Your write times out" in bench.press("Write").finish().sentence
+    assert "Error: " in bench.use("add-member").error
     error, player = (stage.root.locator(one).bounding_box() for one in (".kl-refusal", ".kl-bar"))
     assert error["y"] + error["height"] <= player["y"]
     assert bench.finish().error == ""

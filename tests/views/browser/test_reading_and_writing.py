@@ -110,7 +110,7 @@ def test_an_error_after_a_suggested_write_leaves_the_player_free(stage):
     bench = Bench(stage.show(learn.what_if("etcd/leader-dies", tabs=False), "bench").root)
     bench.press("Skip").finish().use("stop-etcd-1")
     assert "Your write times out" in bench.press("Write").finish().sentence
-    assert "Error: " in bench.use("add-member").error
+    assert "deadline exceeded" in bench.use("stop-etcd-2").press("Write").error
     error, player = (stage.root.locator(one).bounding_box() for one in (".kl-refusal", ".kl-bar"))
     assert error["y"] + error["height"] <= player["y"]
     assert bench.finish().error == ""

@@ -355,7 +355,9 @@ SUBRESOURCE_DESCRIPTIONS = {
 def asks_to_store(request: Request) -> bool:
     """Check that a request with a body is neither a dry run, a review, a token nor a stream."""
     body = request.body if isinstance(request.body, dict) else EMPTY
-    if request.query.get("dryRun") or (request.method == "DELETE" and body.get("dryRun")):
+    # A deletion and an eviction ask for a dry run in their DeleteOptions.
+    options = body if request.method == "DELETE" else body.get("deleteOptions")
+    if request.query.get("dryRun") or (isinstance(options, dict) and options.get("dryRun")):
         return False
     match request.path.strip("/").split("/"):
         case ["apis", "authorization.k8s.io" | "authentication.k8s.io", *_]:

@@ -91,13 +91,26 @@ def describe_partition(outages: Outages, text: str = "") -> Fault:
     return Fault(subject, "partitioned", text, "Heal the network.")
 
 
+def describe_partition_briefly(outages: Outages) -> Fault:
+    """Name only the side that is cut off, which leaves room for another fault in the sentence."""
+    _, *others = outages.list_sides()
+    if len(others) != 1 or not _is_whole_cluster_split(outages):
+        return describe_partition(outages)
+    isolated = join_names(_list_labels(others[0], outages))
+    return describe_partition(outages, f"a network partition isolates {isolated}")
+
+
+def _is_whole_cluster_split(outages: Outages) -> bool:
+    permanent = (name for name in outages.cluster.world.components if name.startswith(PERMANENT))
+    return all(name in outages.links.groups for name in permanent)
+
+
 def _name_sides(outages: Outages) -> str:
     main, *others = (_list_labels(side, outages) for side in outages.list_sides())
     if len(others) != 1:
         sides = [f"({join_names(one)})" if one[1:] else one[0] for one in (main, *others)]
         return f"{join_names(sides)} off from each other"
-    permanent = (name for name in outages.cluster.world.components if name.startswith(PERMANENT))
-    if all(name in outages.links.groups for name in permanent):
+    if _is_whole_cluster_split(outages):
         smaller, larger = sorted([others[0], main], key=len)
         if len(larger) > MAX_NAMED:
             return f"{join_names(smaller)} off from the rest of the cluster"

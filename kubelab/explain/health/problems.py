@@ -826,7 +826,7 @@ class Problems:
         for (kind, reason), group in groups.items():
             names = sorted(group, key=get_natural_sort_key)
             if reason == "partitioned":
-                joined.append(self.blame_partition())
+                joined.append(_from_fault(faults.describe_partition_briefly(self.outages)))
             elif kind == COMPONENT:
                 joined.append(self._explain_fault(faults.describe_stopped(names, self.outages)))
             else:

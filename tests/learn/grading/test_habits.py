@@ -97,7 +97,11 @@ def test_habits_change_no_mark(id):
     nodes = [node["metadata"]["name"] for node in task.cluster.moment().list("Node")]
     node = next(name for name in nodes if not checks.is_powered_off(task.cluster, name))
     began = task.cluster.now
-    for line in ("skip 15m", *SWITCH_CONTEXT, "cd /tmp", f"ssh {node}"):
+    # With three control plane nodes, a command's budget of events ends the wait early.
+    for _ in range(3):
+        if (task.cluster.now - began).total_seconds() < 900:
+            type_line(task, "skip 15m")
+    for line in (*SWITCH_CONTEXT, "cd /tmp", f"ssh {node}"):
         type_line(task, line)
     assert (task.cluster.now - began).total_seconds() >= 900
     assert namespaces.get_default_namespace(task.cluster) == "kube-public"

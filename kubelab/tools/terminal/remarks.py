@@ -133,6 +133,8 @@ def advise_on_real_files(commands: list[str], files: TerminalFiles) -> dict[str,
             path
             for path, use, _ in reader.iter_paths(command)
             if use not in (command_text.WRITE, command_text.URL)
+            # A plain `ls` succeeds in any case, and almost every error contains a dot.
+            and (path, use) != (".", command_text.LIST)
             and not (isabs(path) or ".." in path)
             and exists(path)
             and _is_missing(path, files)

@@ -83,3 +83,12 @@ def test_a_file_that_the_cell_writes_gets_no_hint(c, tmp_path, monkeypatch, caps
     run_terminal({"c": c}, "", "echo 'kind: [' > app.yaml\nkubectl apply -f app.yaml")
     output = capsys.readouterr().out
     assert "error parsing app.yaml" in output and "--files" not in output
+
+
+def test_listing_the_working_directory_changes_no_hint(c, tmp_path, monkeypatch, capsys):
+    (tmp_path / "app.yaml").write_text(CONFIG_MAP)
+    monkeypatch.chdir(tmp_path)
+    run_terminal({"c": c}, "", "ls && cat nowhere.yaml")
+    assert "--files" not in capsys.readouterr().out
+    run_terminal({"c": c}, "", "ls\ncat app.yaml")
+    assert "`%%terminal --files app.yaml`" in capsys.readouterr().out

@@ -21,8 +21,14 @@ def list_running_loads(cluster: ClusterLike) -> dict[str, str]:
 def get_service_url(service: Obj, client_namespace: str = "default") -> str:
     """Return the URL of a Service's first port, or an empty string if it has no port."""
     name, namespace, ports = name_of(service), namespace_of(service), get(service, "spec", "ports")
+    if not ports:
+        return ""
     host = name if namespace == client_namespace else f"{name}.{namespace}"
-    return f"http://{host}:{ports[0]['port']}".removesuffix(":80") + "/" if ports else ""
+    port, target = ports[0]["port"], ports[0].get("targetPort")
+    # A headless Service's name resolves to its pods, so no rule translates the port.
+    if get(service, "spec", "clusterIP") == "None" and isinstance(target, int):
+        port = target
+    return f"http://{host}:{port}".removesuffix(":80") + "/"
 
 
 def list_traffic_controls(cluster: ClusterLike, service: Target) -> list[Control]:

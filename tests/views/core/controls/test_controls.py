@@ -561,6 +561,18 @@ def test_a_pods_request_goes_to_the_port_of_its_service(service, namespace):
 
 
 @pytest.mark.slow
+def test_a_request_to_a_headless_service_goes_to_the_pods_port():
+    cluster = Cluster(nodes=1)
+    cluster.kubectl("run vote --image=nginx")
+    cluster.kubectl("expose pod vote --cluster-ip=None --port=8080 --target-port=80")
+    cluster.settle()
+    page = Page(views.dashboard(cluster))
+    page.select("Pod", "default/vote")
+    assert page.use("selected-request") == ""
+    assert "http://vote/" in page.head["sentence"]["text"]
+
+
+@pytest.mark.slow
 def test_a_restarted_dns_server_is_not_called_stopped(page):
     select_coredns(page)
     page.use("selected-stop")

@@ -129,6 +129,8 @@ class PodClients(Component):
         """
         text = url if "://" in url else f"http://{url}"
         self.note(program="curl", pod=pod, url=url)
+        if method != "GET":
+            self.note(http_method=method)
         self._note_tool("curl", reply_to, token)
         if pod.startswith("/"):
             # The request comes from the node's own shell.

@@ -305,6 +305,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     lookup_label = _read_lookup(data, lookup)
     path = urlsplit(data["url"]).path or "/"
     protocol = str(root.detail.get("protocol", "TCP")) if root else options["protocol"]
+    method = root.detail.get("http_method", "GET") if root else "GET"
     scene = build_scene(
         cluster,
         moment,
@@ -315,7 +316,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         port=parse_host_port(data["url"])[1],
         focus=shown,
         part=cursor.part,
-        request=f"GET {path}" if "://" in data["url"] else protocol,
+        request=f"{method} {path}" if "://" in data["url"] else protocol,
     )
     scene["client"] = scene["client"] or get(pod, "status", "podIP", default="")
     scene["lookup"] = lookup_label

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 import pytest
@@ -62,6 +63,16 @@ def test_each_rule_is_a_step_with_the_addresses_before_and_after(cluster: Any) -
     now = cluster.world.now
     view.back(8).step(8)
     assert view.picture().svg() == here and cluster.world.now == now
+
+
+@pytest.mark.parametrize(("flags", "method"), [("", "GET"), ("-I", "HEAD"), ("-d a=1", "POST")])
+def test_the_arrow_names_the_method_of_its_request(cluster, flags, method):
+    cluster.kubectl("run curl --image=curlimages/curl --command -- sleep infinity")
+    cluster.settle()
+    cluster.kubectl(f"exec curl -- curl -s {flags} http://web/cart")
+    view = views.traffic(cluster).replay()
+    pictures = "".join(view.step().picture().svg() for _ in range(14))
+    assert set(re.findall(r">([A-Z]+) /cart<", pictures)) == {method}
 
 
 def test_bars_count_the_answers_of_each_endpoint(cluster: Any) -> None:

@@ -67,6 +67,7 @@ trial.on_validate(trial.examples["web.yaml"])
 trial.on_complete("k get po")
 trial.journal.run(["load http://web/ 5", "skip 2", "etcdctl put a b", "add_node", "settle"])
 bench = trial.cluster.show().select("Deployment", "default/web")
+bench.look_inside("scheduler")
 for tab in TABS:
     bench.select("tab", tab).innermost.state()
 bench.select("tab", "etcd").use("put", {}).use("race", {}).innermost.state()

@@ -8,6 +8,7 @@ from kubelab import Cluster
 from tests.project.site.conftest import LAPTOP, find_outside_window
 from tests.project.site.test_play import SCREEN, VIEW, copy_link, enter
 from tests.views.browser.bench import Bench
+from tests.views.browser.test_yaml_panel import find_line
 from tests.views.scheduler_scenes import type_uneven_loads
 
 pytestmark = [pytest.mark.browser, pytest.mark.native, pytest.mark.slow, pytest.mark.sweep]
@@ -48,6 +49,15 @@ def test_scale_an_app_undo_and_share_it(bench, visit):
     cluster = Cluster.open(download.value.path())
     assert cluster.get("deployment/shop")["spec"]["replicas"] == 3
     assert len(cluster.list("Service", "default")) == 1
+
+
+def test_look_up_the_author_of_a_value_and_go_inside_its_request(bench):
+    bench.use("add-deployment", name="shop", replicas=1).finish()
+    pod = bench.root.locator('[data-kind="Pod"][data-name^="default/shop-"]').first
+    bench.select("Pod", pod.get_attribute("data-name")).press("Details and YAML")
+    find_line(bench, "tolerations").click()
+    bench.press("Look inside the API server")
+    assert "sends a POST request" in bench.sentence
 
 
 def test_drag_a_request_until_another_node_wins(bench):

@@ -14,6 +14,7 @@ from tests.views.scheduler_scenes import uneven
 
 COUNT = 20
 STEPS = [{"command": "step"}] * COUNT
+DNS_STEPS = 5
 
 
 def drag(name, values):
@@ -81,8 +82,9 @@ def time_boot():
 
 @sizes("nodes", small=3, usual=(3, 50))
 def bench_dns_step(nodes: int) -> Result:
-    """Step through the lookup of an outside name."""
-    return send(open_dns(nodes).act(), STEPS)
+    """Step through the lookup of an outside name, in several views, because it is short."""
+    runs = [send(open_dns(nodes).act(), STEPS[:DNS_STEPS]) for _ in range(COUNT // DNS_STEPS)]
+    return runs[-1]._replace(count=COUNT, seconds=sum(run.seconds for run in runs))
 
 
 @sizes("nodes", small=3, usual=(3, 50))

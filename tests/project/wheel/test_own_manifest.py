@@ -79,14 +79,16 @@ def test_an_app_beside_the_sandbox_is_scheduled_stored_and_found_by_name(user, c
 
         step_until(bench, "scheduler", "node-")
         take_screenshot(bench, "3-map")
-        bench.tab("Scheduler")
-        step_until(bench, "filters", button="Back")
+        assert "from its queue" in bench.tab("Scheduler").sentence
+        step_until(bench, "filters")
         step_until(bench, "picks node-")
         decision = bench.sentence
         take_screenshot(bench, "4-scheduler")
         step_until(bench, "has bound")
         keys = bench.tab("Keys").drawn
         take_screenshot(bench, "5-etcd")
+        # An image pull is a step of the story, although etcd has nothing to store for it.
+        assert "this step stores nothing" in bench.press("Step").sentence
         writes = {bench.press("Step").drawn for _ in range(3)}
         assert len(writes) == 3 and all("/registry/" in write for write in writes)
         bench.tab("Map").finish()

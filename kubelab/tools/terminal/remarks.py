@@ -133,8 +133,8 @@ def advise_on_real_files(commands: list[str], files: TerminalFiles) -> dict[str,
             path
             for path, use, _ in reader.iter_paths(command)
             if use not in (command_text.WRITE, command_text.URL)
-            # A plain `ls` succeeds in any case, and almost every error contains a dot.
-            and (path, use) != (".", command_text.LIST)
+            # A plain `ls` succeeds in any case, so it is no reason to copy the whole folder.
+            and (normpath(path), use) != (".", command_text.LIST)
             and not (isabs(path) or ".." in path)
             and exists(path)
             and _is_missing(path, files)
@@ -149,8 +149,9 @@ def advise_on_real_files(commands: list[str], files: TerminalFiles) -> dict[str,
         "is beside the notebook, but this terminal has its own files. "
         f"Begin the cell with `%%terminal --files {shlex.quote(source)}`."
     )
+    # The working directory gets no hint of its own, because almost every error contains a dot.
     return {
-        command: Remarks(missing={path: f"{path} {advice}" for path in named})
+        command: Remarks(missing={one: f"{one} {advice}" for one in named if normpath(one) != "."})
         for command, named in paths.items()
     }
 

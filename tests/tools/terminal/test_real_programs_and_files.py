@@ -57,13 +57,15 @@ def test_the_dashboard_and_a_task_name_their_own_way_to_helm(c):
         "kubectl apply -f app.yaml -f 'my app.yaml'",
         "name=app.yaml\ncat $name",
         pytest.param("docker build -t web:1 web", marks=pytest.mark.slow),
+        pytest.param("docker build -t web:1 .", marks=pytest.mark.slow),
     ],
 )
 def test_following_the_hint_passes_a_real_file(c, tmp_path, monkeypatch, capsys, command):
     (tmp_path / "web").mkdir()
     for name in ("app.yaml", "my app.yaml", "web/app.yaml"):
         (tmp_path / name).write_text(CONFIG_MAP)
-    (tmp_path / "web/Dockerfile").write_text("FROM nginx\n")
+    for name in ("Dockerfile", "web/Dockerfile"):
+        (tmp_path / name).write_text("FROM nginx\n")
     monkeypatch.chdir(tmp_path)
     run_terminal({"c": c}, "", command)
     (options,) = re.findall("`%%terminal (.*)`", capsys.readouterr().out)
@@ -85,10 +87,17 @@ def test_a_file_that_the_cell_writes_gets_no_hint(c, tmp_path, monkeypatch, caps
     assert "error parsing app.yaml" in output and "--files" not in output
 
 
-def test_listing_the_working_directory_changes_no_hint(c, tmp_path, monkeypatch, capsys):
+@pytest.mark.parametrize("command", ["ls", "ls ./", "cd .", "grep -r x ."])
+def test_a_dot_in_an_error_is_not_the_working_directory(c, tmp_path, monkeypatch, capsys, command):
     (tmp_path / "app.yaml").write_text(CONFIG_MAP)
     monkeypatch.chdir(tmp_path)
-    run_terminal({"c": c}, "", "ls && cat nowhere.yaml")
+    run_terminal({"c": c}, "", f"{command}; cat nowhere.yaml")
     assert "--files" not in capsys.readouterr().out
-    run_terminal({"c": c}, "", "ls\ncat app.yaml")
+
+
+@pytest.mark.parametrize("command", ["ls", "ls ./"])
+def test_listing_the_working_directory_changes_no_hint(c, tmp_path, monkeypatch, capsys, command):
+    (tmp_path / "app.yaml").write_text(CONFIG_MAP)
+    monkeypatch.chdir(tmp_path)
+    run_terminal({"c": c}, "", f"{command}\ncat app.yaml")
     assert "`%%terminal --files app.yaml`" in capsys.readouterr().out

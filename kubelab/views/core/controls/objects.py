@@ -201,7 +201,7 @@ def _suggest_url(snapshot: SnapshotLike, pod: Target) -> str:
     """Return the URL of a Service that selects a pod, preferably the one with its app's name."""
     app = get_workload(pod.obj)
     urls = {
-        name_of(service): get_service_url(service, pod.namespace)
+        name_of(service): get_service_url(service, pod.obj)
         for service in snapshot.list("Service")
         if namespace_of(service) == pod.namespace
         and (selector := get(service, "spec", "selector"))

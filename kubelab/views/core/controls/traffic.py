@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, name_of, namespace_of
+from kubelab.explain.health.doubts import find_target_port
 from kubelab.sim.kernel import SECOND, parse_timestamp
 from kubelab.views.core.controls.control import Control, join_command
 from kubelab.views.core.controls.target import Target
@@ -18,16 +19,19 @@ def list_running_loads(cluster: ClusterLike) -> dict[str, str]:
     return {load.spec.url: name for name, load in loads.items() if load.is_running}
 
 
-def get_service_url(service: Obj, client_namespace: str = "default") -> str:
-    """Return the URL of a Service's first port, or an empty string if it has no port."""
+def get_service_url(service: Obj, pod: Obj | None = None) -> str:
+    """Return the URL of a Service's first port, or an empty string if it has no port.
+
+    With `pod`, the URL is for a request from that pod, which must be one of the Service's own.
+    """
     name, namespace, ports = name_of(service), namespace_of(service), get(service, "spec", "ports")
     if not ports:
         return ""
-    host = name if namespace == client_namespace else f"{name}.{namespace}"
-    port, target = ports[0]["port"], ports[0].get("targetPort")
+    host = name if pod or namespace == "default" else f"{name}.{namespace}"
+    port = ports[0]["port"]
     # A headless Service's name resolves to its pods, so no rule translates the port.
-    if get(service, "spec", "clusterIP") == "None" and isinstance(target, int):
-        port = target
+    if pod and get(service, "spec", "clusterIP") == "None":
+        port = find_target_port(ports[0], pod) or port
     return f"http://{host}:{port}".removesuffix(":80") + "/"
 
 

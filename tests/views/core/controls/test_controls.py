@@ -12,6 +12,7 @@ from kubelab import Cluster, views
 from kubelab.explain.story import get_story
 from kubelab.views.core.controls import dispatch
 from kubelab.views.core.controls.journal import get_journal
+from kubelab.views.core.controls.traffic import list_running_loads
 from kubelab.views.dashboard_view.tabs import TABS
 from tests.support.page import Page
 from tests.support.tiers import mark_others
@@ -561,15 +562,31 @@ def test_a_pods_request_goes_to_the_port_of_its_service(service, namespace):
 
 
 @pytest.mark.slow
-def test_a_request_to_a_headless_service_goes_to_the_pods_port():
+@pytest.mark.parametrize("target", [80, "http"])
+def test_a_request_to_a_headless_service_goes_to_the_pods_port(target):
     cluster = Cluster(nodes=1)
-    cluster.kubectl("run vote --image=nginx")
-    cluster.kubectl("expose pod vote --cluster-ip=None --port=8080 --target-port=80")
+    container = {"name": "vote", "image": "nginx", "ports": [{"name": "http", "containerPort": 80}]}
+    metadata, spec = {"name": "vote", "labels": {"app": "vote"}}, {"containers": [container]}
+    cluster.apply({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec})
+    cluster.kubectl(f"expose pod vote --cluster-ip=None --port=8080 --target-port={target}")
     cluster.settle()
     page = Page(views.dashboard(cluster))
     page.select("Pod", "default/vote")
     assert page.use("selected-request") == ""
     assert "http://vote/" in page.head["sentence"]["text"]
+
+
+@pytest.mark.slow
+def test_traffic_can_be_stopped_after_its_service_has_become_headless():
+    cluster = Cluster(nodes=1)
+    cluster.kubectl("run vote --image=nginx")
+    cluster.kubectl("expose pod vote --port=8080 --target-port=80")
+    cluster.settle()
+    page = Page(views.dashboard(cluster))
+    page.select("Service", "default/vote")
+    for control in ("selected-traffic", "selected-headless", "selected-stop-traffic"):
+        assert page.use(control) == ""
+    assert list_running_loads(cluster) == {}
 
 
 @pytest.mark.slow

@@ -6,6 +6,7 @@ import re
 import shlex
 import unicodedata
 from dataclasses import dataclass, field
+from glob import glob
 from os.path import exists, isfile
 from posixpath import basename, isabs, normpath, splitext
 
@@ -149,11 +150,16 @@ def advise_on_real_files(commands: list[str], files: TerminalFiles) -> dict[str,
         "is beside the notebook, but this terminal has its own files. "
         f"Begin the cell with `%%terminal --files {shlex.quote(source)}`."
     )
-    # The working directory gets no hint of its own, because almost every error contains a dot.
     return {
-        command: Remarks(missing={one: f"{one} {advice}" for one in named if normpath(one) != "."})
+        command: Remarks(missing={path: f"{path} {advice}" for path in _expand_dot(named)})
         for command, named in paths.items()
     }
+
+
+def _expand_dot(paths: list[str]) -> list[str]:
+    """Replace the working directory with its files, because almost every error contains a dot."""
+    others = [path for path in paths if normpath(path) != "."]
+    return paths if others == paths else [*others, *sorted(glob("*.*"))]
 
 
 def _is_missing(path: str, files: TerminalFiles) -> bool:

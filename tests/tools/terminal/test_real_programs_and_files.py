@@ -53,6 +53,8 @@ def test_the_dashboard_and_a_task_name_their_own_way_to_helm(c):
         "kubectl apply -f 'my app.yaml'",
         "kubectl apply -f web/app.yaml",
         "kubectl apply -f web",
+        "kubectl apply -k .",
+        "kubectl kustomize ./",
         "cat ./app.yaml",
         "kubectl apply -f app.yaml -f 'my app.yaml'",
         "name=app.yaml\ncat $name",
@@ -64,6 +66,7 @@ def test_following_the_hint_passes_a_real_file(c, tmp_path, monkeypatch, capsys,
     (tmp_path / "web").mkdir()
     for name in ("app.yaml", "my app.yaml", "web/app.yaml"):
         (tmp_path / name).write_text(CONFIG_MAP)
+    (tmp_path / "kustomization.yaml").write_text("resources: [app.yaml]\n")
     for name in ("Dockerfile", "web/Dockerfile"):
         (tmp_path / name).write_text("FROM nginx\n")
     monkeypatch.chdir(tmp_path)

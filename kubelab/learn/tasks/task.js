@@ -84,7 +84,7 @@ function render({ model, el, signal }) {
   // The editor checks its text by itself, which needs no notice.
   const say = (fields) => {
     asked = fields.do;
-    (fields.type === "check" ? kernel.post : kernel.send)({ id: getItem().id, ...fields });
+    return (fields.type === "check" ? kernel.post : kernel.send)({ id: getItem().id, ...fields });
   };
   let asked = "";
   const [screen, map] = [element("div"), element("div")];

@@ -8,6 +8,7 @@ import pytest
 from kubelab import Cluster, learn, views
 from kubelab.node.runtime.filesystem.files import DiskFull
 from kubelab.tools.terminal.files import TerminalFiles
+from tests.support.tiers import mark_others
 from tests.views.browser.bench import Bench
 
 pytestmark = pytest.mark.browser
@@ -159,8 +160,7 @@ def tab(browser, tmp_path, monkeypatch):
     assert errors == []
 
 
-@pytest.mark.sweep
-@pytest.mark.parametrize("host", ["workbench", "terminal", "practice"])
+@pytest.mark.parametrize("host", mark_others(["practice", "workbench", "terminal"], "sweep", 1))
 def test_text_outlives_the_kernel_and_the_page(tab, host):
     tab.show(create_widget(host)).open_file().field.fill(TEXT)
     tab.page.evaluate("jupyter.status = 'dead'")

@@ -141,7 +141,7 @@ def test_on_a_phone_an_answer_leads_to_step_and_a_step_closes_the_offer(visit, p
 
 def test_a_thumbnail_shows_the_cluster_before_the_commands(site):
     folder = site / BELOW / "gallery/tour/power-cut"
-    assert "NotReady" in (folder / "story.json").read_text("utf-8")
+    assert "NotReady" in (folder / "steps.json").read_text("utf-8")
     assert "NotReady" not in (folder / "light.svg").read_text("utf-8")
 
 

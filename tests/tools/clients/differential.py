@@ -43,9 +43,8 @@ class Said(NamedTuple):
 class Clocked:
     """A cluster that gives kubectl the wall-clock time for computing ages."""
 
-    def __init__(self, cluster: Cluster, url: str) -> None:
+    def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
-        self.url = url
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self.cluster, name)
@@ -119,7 +118,7 @@ class Pair:
         )
         self.server.speed = 0
         said = Said(ended.returncode, ended.stdout, ended.stderr)
-        client = Clocked(ours, self.server.url)
+        client = Clocked(ours)
         if words[:2] == ["config", "view"]:
             # The real kubectl's file names the served address.
             client.kubeconfig = build_default_config(server=self.server.url)

@@ -19,7 +19,6 @@ from kubelab.tools.kubeconfig.loader import find_entry
 from kubelab.tools.kubectl import filesystem, help, options
 from kubelab.tools.kubectl.errors import CommandError, make_command_error
 from kubelab.tools.kubectl.flags import parse_flag_definitions
-from kubelab.tools.kubectl.identity import SERVER, build_default_config
 from kubelab.tools.kubectl.printers import output, tabwriter
 from kubelab.tools.kubectl.session import Session
 
@@ -80,12 +79,10 @@ def config(session: Session, args: list[str]) -> None:
 
 
 def _load_config(session: Session) -> Any:
-    """Return the current kubeconfig, or a default one for an in-process cluster."""
-    kept = session.server.kubeconfig
-    if isinstance(kept, dict):
-        lists = {f"{kind}s": _complete_entries(kept, kind) for kind in REQUIRED_FIELDS}
-        return {"current-context": "", **kept, **lists}
-    return build_default_config(server=getattr(session.cluster, "url", "") or SERVER)
+    """Return the current kubeconfig, with empty values for what it leaves out."""
+    kept = session.server.kubeconfig or {}
+    lists = {f"{kind}s": _complete_entries(kept, kind) for kind in REQUIRED_FIELDS}
+    return {"current-context": "", **kept, **lists}
 
 
 def _complete_entries(kubeconfig: Mapping[str, Any], kind: str) -> list[dict[str, object]]:

@@ -165,12 +165,17 @@ def count_columns(room: float, size: float = 12) -> int:
 
 
 def wrap_code(text: str, columns: int) -> list[str]:
-    """Wrap monospace text without losing any, after a dot, a slash or a space if possible."""
+    """Wrap monospace text without losing any, after a dot, a slash or a space if possible.
+
+    An IP address stays whole if it fits on a line.
+    """
     if len(text) <= columns:
         return [text]
-    lines = [""]
-    for part in re.findall(rf"[^./ ]{{0,{columns - 1}}}[./ ]|[^./ ]{{1,{columns}}}", text):
-        if len(lines[-1] + part) > columns:
-            lines.append("")
-        lines[-1] += part
+    lines, word = [""], rf"[^./ ]{{0,{columns - 1}}}[./ ]|[^./ ]{{1,{columns}}}"
+    for index, chunk in enumerate(re.split(r"\b(\d{1,3}(?:\.\d{1,3}){3})\b", text)):
+        is_whole = index % 2 and len(chunk) <= columns
+        for part in [chunk] if is_whole else re.findall(word, chunk):
+            if len(lines[-1] + part) > columns:
+                lines.append("")
+            lines[-1] += part
     return lines

@@ -12,6 +12,7 @@ from kubelab.views.core.drawing import palette, shapes
 from kubelab.views.core.drawing.fonts import (
     clip_text,
     measure_text,
+    wrap_code,
     wrap_text,
 )
 from kubelab.views.core.drawing.picture import Picture, draw_text
@@ -74,3 +75,12 @@ def test_a_still_needs_nothing_from_its_page() -> None:
 def test_components_have_actors_and_names(name: str, actor: str, label: str) -> None:
     """A component's name determines its color and label."""
     assert (palette.get_actor(name), palette.get_label(name)) == (actor, label)
+
+
+@pytest.mark.parametrize("columns", range(1, 40))
+def test_wrapped_code_loses_nothing_and_keeps_an_address_whole(columns):
+    address = "192.168.0.10"
+    text = f"kube-apiserver --advertise-address={address} /registry/masterleases/{address}"
+    lines = wrap_code(text, columns)
+    assert "".join(lines) == text and all(0 < len(line) <= columns for line in lines)
+    assert sum(line.count(address) for line in lines) == (2 if columns >= len(address) else 0)

@@ -43,8 +43,9 @@ class Said(NamedTuple):
 class Clocked:
     """A cluster that gives kubectl the wall-clock time for computing ages."""
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: Cluster, url: str) -> None:
         self.cluster = cluster
+        self.url = url
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self.cluster, name)
@@ -118,7 +119,7 @@ class Pair:
         )
         self.server.speed = 0
         said = Said(ended.returncode, ended.stdout, ended.stderr)
-        client = Clocked(ours)
+        client = Clocked(ours, self.server.url)
         if words[:2] == ["config", "view"]:
             # The real kubectl's file names the served address.
             client.kubeconfig = build_default_config(server=self.server.url)

@@ -579,9 +579,13 @@ class Classmate(Student):
             entries = progress.get_progress_store().entries
             return third, copy.deepcopy({name: one for name, one in entries.items() if one})
 
+        def grade_folder():
+            # Without any notebook, a hand-in that has no attempt yet would go to review.
+            return grade(self.item, open_buttons().save(added=["third.ipynb"]))
+
         path = Path(self.choose(["demo.ipynb", "lesson.ipynb"]))
         path.unlink(missing_ok=True)
-        before, mark = describe(), grade(self.item, open_buttons().save())
+        before, mark = describe(), grade_folder()
         path.write_bytes(notebook)
         for _ in range(2):
             path.write_bytes(self.run_and_save(path.name, *cell))
@@ -589,7 +593,7 @@ class Classmate(Student):
         their_mark = grade(self.item, notebook)
         assert grade(self.item, path.read_bytes()) == their_mark
         may_be_flagged = mark == 0 and (their_mark != 0 or "solve" in steps)
-        assert grade(self.item, open_buttons().save()) in (mark, REVIEW if may_be_flagged else mark)
+        assert grade_folder() in (mark, REVIEW if may_be_flagged else mark)
 
     def run_friends_notebook(self):
         self.run_other_notebook(["edit", self.choose(["solve", "run_command", "edit_in_tab"])])

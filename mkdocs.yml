@@ -105,7 +105,6 @@ nav:
       - reference/recipes.md
       - reference/testing.md
       - reference/source-index.md
-      - reference/style.md
       - reference/performance.md
       - reference/site-internals.md
       - reference/publishing.md

@@ -81,7 +81,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         "--tier",
         choices=(*tiers.TIERS, "all"),
         default="all",
-        help="run one tier of the tests (see docs/reference/testing.md), or all of them",
+        help="run one tier of the tests (see tests/README.md), or all of them",
     )
     parser.addoption(
         "--shard",

@@ -3,6 +3,19 @@
 The Markdown in `docs/` is written to be readable in the repository too. The hooks add the pages
 that live elsewhere, translate links and fill in two kinds of markers:
 `<!-- generated: NAME -->` and `<!-- docstring: PATH#TITLE -->`.
+
+## Change the manual
+
+- Begin a page for students or teachers with one job, from start to finish, with its real output or
+  a screenshot. Leave formats and limits to `docs/reference/`.
+- Put a rule in the docstring of its code if it changes nothing that a reader does, or if kubelab
+  states it when it applies. To show a `##` section of a module's docstring on the site, link to the
+  module and add a `docstring` marker.
+- List a new page in `mkdocs.yml` and `docs/index.md`.
+
+`mkdocs serve` previews the pages, and `tests/project/test_examples.py` runs their examples. After a
+view has changed, `python -m generators.readme_animation` draws the pictures again, and `python -m
+tests.support.make_screenshots` renews the screenshots with Chromium. Look at each one afterward.
 """
 
 from __future__ import annotations
@@ -29,8 +42,11 @@ OUTSIDE_PAGES = {
     "README.md": "about.md",
     "CHANGELOG.md": "changes.md",
     "CONTRIBUTING.md": "contributing.md",
+    "kubelab/README.md": "reference/source-index.md",
     "notebooks/README.md": "course.md",
     "notebooks/glossary.md": "glossary.md",
+    "tests/README.md": "reference/testing.md",
+    "website/README.md": "reference/site-internals.md",
 }
 # The answer key is not published. Teachers can find it in the repository.
 UNPUBLISHED = "teaching/answers.md"

@@ -1,5 +1,6 @@
 # Pull requests get the static checks and the default tier. Pushes to main, and the release workflow,
-# run the full suite as well.
+# run the full suite as well. The jobs for macOS and Windows do not block, and neither does the
+# weekly workflow `sweep`.
 name: CI
 on:
   push:

@@ -1,6 +1,7 @@
-# Pushing the tag `v1.2.3` tests that version and builds its wheel and sdist. They are uploaded only
-# if the repository's variable PUBLISH_TO_PYPI is `true`, which requires this workflow to be
-# registered on PyPI as a trusted publisher for the project.
+# Pushing the tag `v1.2.3` tests that version, and keeps its wheel and sdist as the artifact `dist`.
+# To upload them to PyPI too, check that the name `kubelab` is free there, register this file as its
+# trusted publisher with the environment `pypi`, and set the repository's Actions variable
+# PUBLISH_TO_PYPI to `true`.
 name: release
 on:
   push:

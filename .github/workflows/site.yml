@@ -1,5 +1,6 @@
 # Build the site once, test that folder, and publish it to GitHub Pages. In the repository's
-# settings, set the source of Pages to "GitHub Actions".
+# settings, set the source of Pages to "GitHub Actions". If Pages is off, the first step fails, so
+# turn it on and run the workflow again.
 name: site
 on:
   push:

@@ -1,4 +1,6 @@
 # Values for the Zero to JupyterHub Helm chart, giving each learner their own JupyterLab.
+# The hub's network policy blocks private IP addresses. This does not affect kubelab, which needs
+# only the loopback address.
 singleuser:
   image:
     name: REGISTRY/kubelab # see rooms.md for how to build it

@@ -1304,6 +1304,10 @@ class Cluster(InspectionMixin):
         The cluster has its own kubeconfig, which it shares with the terminal. At first, its only
         user is the administrator. In a lesson's checks, only a flag selects another user.
 
+        On a new cluster, `get nodes` waits up to two simulated seconds for the nodes to be Ready,
+        whereas `step` follows the boot. It does not wait after a fault, or in `terminal` with
+        `pause=0`.
+
         Args:
             args: The arguments, as a command line or a list.
 

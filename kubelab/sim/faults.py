@@ -166,6 +166,11 @@ class LinkFaults(PublicApi):
     def slow_disk(self, member: str, seconds: float) -> None:
         """Slow down an etcd member's disk, so that it waits for each write to its Raft log.
 
+        Writes that arrive during one fsync share the next one. A write waits for that disk if the
+        member is the leader, is the client's endpoint, or is needed for a quorum. A leader whose
+        fsync takes longer than the election timeout of 1 to 2 s misses its heartbeats, and another
+        member takes over. With two slow disks out of three, every quorum includes one.
+
         Args:
             member: The name of the member.
             seconds: How long one fsync takes, up to 60. Pass 0 to repair the disk.

@@ -13,6 +13,12 @@ There are three format specs. `{count:pod}` gives a number with its noun, "1 pod
 `{count:is|are}` gives the first word for 1 or a list of one, and else the second. `{text:…}`
 truncates a long text, and can appear once in a template. Objects in the `default` namespace are
 shown without their namespace, as in kubectl.
+
+## Add a narration sentence
+
+Add it to the component's `narration.py`, with the placeholders that `kubelab/sim/templates.py`
+explains. If it needs a value that the event lacks, record that with `self.note(…)`. `pytest
+tests/explain --update-golden` shows the sentence in context.
 """
 
 from __future__ import annotations

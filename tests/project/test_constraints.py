@@ -46,7 +46,7 @@ def test_the_file_has_only_exact_versions_and_the_documented_command():
     text = downloads.CONSTRAINTS.read_text("utf-8")
     assert "/" not in text
     command = re.search("uv pip compile .+", text)[0]
-    assert f"{command} --upgrade" in read_lines("docs/reference/testing.md")
+    assert f"{command} --upgrade" in read_lines("tests/README.md")
 
 
 @pytest.mark.parametrize("python", list_pythons())

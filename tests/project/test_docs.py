@@ -20,7 +20,7 @@ NOTEBOOKS = list_notebooks()
 TEXTS = [
     ROOT / "README.md",
     ROOT / "CONTRIBUTING.md",
-    ROOT / "notebooks/README.md",
+    *(ROOT / folder / "README.md" for folder in ("kubelab", "notebooks", "tests", "website")),
     ROOT / "notebooks/glossary.md",
     *sorted((ROOT / "docs").rglob("*.md")),
 ]

@@ -48,9 +48,10 @@ TESTED_ELSEWHERE = (
     "docs/reference/own-cluster.md",
     "docs/reference/on-call.md",
 )
+PATTERNS = ("*.md", "docs/**/*.md", "tests/README.md", "website/README.md")
 PAGES = [
     name
-    for path in [*sorted(ROOT.glob("*.md")), *sorted((ROOT / "docs").rglob("*.md"))]
+    for path in [path for pattern in PATTERNS for path in sorted(ROOT.glob(pattern))]
     if not (name := path.relative_to(ROOT).as_posix()).startswith(TESTED_ELSEWHERE)
     and BLOCK.search(path.read_text("utf-8"))
 ]

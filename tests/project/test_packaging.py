@@ -21,12 +21,18 @@ pytestmark = pytest.mark.slow
 
 README = (ROOT / "README.md").read_text("utf-8")
 ARCHITECTURE = "".join(
-    include_docstrings((ROOT / "docs" / name).read_text("utf-8"))
-    for name in ("architecture.md", "reference/source-index.md")
+    include_docstrings((ROOT / name).read_text("utf-8"))
+    for name in ("docs/architecture.md", "kubelab/README.md")
 )
-CONTRIBUTING = (ROOT / "CONTRIBUTING.md").read_text("utf-8") + "".join(
-    include_docstrings((ROOT / f"docs/reference/{name}.md").read_text("utf-8"))
-    for name in ("recipes", "testing", "site-internals", "publishing")
+CONTRIBUTING = "".join(
+    include_docstrings((ROOT / name).read_text("utf-8"))
+    for name in (
+        "CONTRIBUTING.md",
+        "docs/reference/recipes.md",
+        "docs/reference/publishing.md",
+        "tests/README.md",
+        "website/README.md",
+    )
 )
 
 # Modules that only some features need or that are unavailable in a browser.

@@ -1,8 +1,12 @@
 """Finds unneeded nodes: those with low utilization whose pods fit elsewhere.
 
-A pod blocks the removal of its node if no controller would recreate it, if it uses local storage,
-if it runs in kube-system without a PodDisruptionBudget, or if it is annotated as not safe to evict.
-The `on-completion` annotation value and custom controllers are not simulated.
+## Pods that keep a node
+
+A pod blocks the removal of its node if it has no controller, uses `emptyDir` or `hostPath`, is
+protected by a PodDisruptionBudget, or is in `kube-system` without one and less than an hour old.
+The annotation `cluster-autoscaler.kubernetes.io/safe-to-evict` overrides these rules. A blocked
+node is checked again after five minutes. The annotation's value `on-completion` and custom
+controllers are not simulated.
 
 Upstream: core/scaledown (eligibility and planner) and simulator/drainability/rules in
 cluster-autoscaler.

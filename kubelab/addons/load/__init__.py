@@ -39,4 +39,12 @@ another if it fails. The map names it, as in "Clients on node-1". NetworkPolicie
 load balancers, Ingresses, Gateways and partitions all apply. When a server calls another one, as
 nginx does with `proxy_pass`, the load reaches that server too, and its failures spread to the
 caller.
+
+## Options of hey, ab and stress
+
+- `hey`: `-n`, `-c`, `-q`, `-z`, `-t`, `-m`, `-H`, `-d`, `-D`, `-T`, `-A`, `-host`,
+  `-disable-keepalive`.
+- `ab`: `-n`, `-c`, `-t`, `-s`, `-k`, `-m`, `-H`, `-p`, `-T`, `-C`.
+- `stress`, `stress-ng`: `--cpu`, `--cpu-load`, `--vm`, `--timeout`, and `--vm-bytes` on a
+  container's own command line.
 """

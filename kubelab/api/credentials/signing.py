@@ -7,6 +7,10 @@ The key that signs tokens is the product of 32 primes, which RFC 8017 allows. Th
 sign a token for every pod quickly, and clients cannot tell the difference. However, OpenSSL cannot
 sign with such a key, so the keys that are files on a node have two primes (see `primes.py`).
 
+Those primes come from a public table, which avoids a slow search. Tokens are not signed with a
+node's `sa.key`. A cluster that was first saved in format 1 keeps its keys, which OpenSSL cannot
+sign with.
+
 Upstream: jwt.go and openidmetadata.go in pkg/serviceaccount. See also RFCs 7515, 7517 and 8017.
 """
 

@@ -29,4 +29,12 @@ model), then read `loading/scripts.py` (the script language), `playing/checks.py
 
 Regular expressions in checks use RE2's algorithm, which takes linear time. The limits apply to each
 command or expression separately, so a pack with many expensive ones can still be slow.
+
+File names in a pack must be relative and must not contain `..`, a backslash or `:`. Symbolic links
+must stay inside the pack. When an archive is unpacked, entries with invalid names are skipped and
+no links are created. Control characters in a pack's text are shown as escapes.
+
+`helm` runs for at most 60 seconds. Only the flags for namespaces, values, output and waiting are
+accepted. Repositories, plugins, post-renderers, chart archives and `values.schema.json` are
+refused, because they can start programs or reach other hosts.
 """

@@ -2,6 +2,10 @@
 
 Binder and JupyterHub kill a kernel that exceeds its limit, without an explanation. The measurement
 here leads only to a Python warning and never enters the world, so runs stay deterministic.
+
+The warning comes when the Python process reaches 40% of its limit, and again at 70%. The limit is
+the number of bytes in `MEM_LIMIT`, which JupyterHub sets, or else Binder's 2 GB. Outside Linux, the
+usage is estimated from the number of events.
 """
 
 from __future__ import annotations

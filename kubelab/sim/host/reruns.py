@@ -3,6 +3,8 @@
 The user's variables are not all that keeps a cluster alive. IPython stores the value of every cell
 in `Out`, and a widget stays open after its output has been replaced. This module removes those two
 references. A cluster that a variable or another cell's output refers to is not affected.
+
+A front end that sends no cell IDs, such as the classic Notebook, keeps the views of 20 runs.
 """
 
 from __future__ import annotations

@@ -25,4 +25,18 @@ and printing. It accesses the cluster only through API requests. Start with `com
 A subcommand also needs an entry in `commands.txt`, and a section with an example in `help.txt`. Its
 parent's module, such as `tools/kubectl/cmd/rollout.py`, calls it. List a top-level command in
 `VERBS` (`tools/kubectl/commands.py`) and in `COMMAND_GROUPS` (`tools/kubectl/help.py`).
+
+## Limits
+
+- In `c.kubectl` and `%kubectl`, `run -it` closes the input immediately, and detaches after ten
+  minutes of virtual time.
+- They share the terminal's kubeconfig and current context, and keep edits to a `--kubeconfig` file
+  in memory, where `c.save` does not store them. In checks, they are the administrator unless a flag
+  names a user.
+- `-v=6` prints a command's requests, except the watches with which it waits and any watch of a
+  remote server. Higher levels add no headers or bodies.
+- If only a RoleBinding grants a cluster-scoped resource such as nodes, the real `kubectl auth
+  can-i` says yes although the request would fail. kubelab says no.
+- Files are parsed as kubectl 1.37 parses them. kubelab rejects files larger than 10 MB, nesting
+  deeper than 200 levels, and regular expressions that compile to more than 20,000 instructions.
 """

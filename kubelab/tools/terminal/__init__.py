@@ -25,4 +25,20 @@ line is `views/terminal_view/line_editor.js`, and every editor is
 their remedies from `tools/terminal/advice/`. `views/terminal_view/draft_editor.js` keeps its text
 until `views/core/widgets/editing.py` confirms the save, and `views/core/web/kernel.js` reports a
 lost or silent kernel.
+
+## Limits
+
+- In a script, a command that never ends, such as `kubectl get -w`, `logs -f`, `watch` or `while
+  true`, gets a Ctrl-C after 30 simulated seconds, and the script continues. Any other command gets
+  one if it runs for more than 900 seconds (`timeout=`) or waits more than 5,000 times.
+- A command is stopped if a loop runs 200,000 shell instructions without waiting, or a string grows
+  beyond 10 million characters.
+- A script or a paste of more than 1 million characters is refused. Output of that length is cut to
+  its end.
+- If the files exceed 50 MB or 5,000 entries, the command line stops with "No space left on device".
+- Downloads other than manifests say what to use instead.
+- To edit an object in a script, write `KUBE_EDITOR="sed -i …" kubectl edit`.
+- `ssh NODE COMMAND` reads the keyboard only with `-t`. On a node, kubectl has no `-w`, `attach`,
+  `port-forward`, `edit`, `-k` or downloads, and kubeadm needs `-y` or `-f` instead of a typed
+  confirmation.
 """

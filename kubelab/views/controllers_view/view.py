@@ -41,7 +41,8 @@ def controllers(
 ) -> View:
     """Show what each controller wants, what it has, and how it closes the gap.
 
-    Your own operators appear beside the controllers of the controller manager.
+    Your own operators appear beside the controllers of the controller manager. A row that has come
+    to rest says what its controller did.
 
     A row compares these values:
 

@@ -98,6 +98,13 @@ def kubelet(
 ) -> View:
     """Show a pod's life on its node: containers, probes and calls to the runtime.
 
+    The runtime holds the image, in which whatever the pod replaces is struck out. A container shows
+    its processes, with their ports on the pod's edge, and an arrow shows a start, a probe, a hook
+    or a signal. The top bar has the API server's status, which can be out of date.
+
+    Edit `command` or `args`, and press Enter to preview 40 simulated seconds of that pod. Apply
+    changes its owner, or replaces a pod that has none.
+
     Args:
         cluster: The cluster.
         pod: The pod, as `web`, `shop/web` or `deploy/web`. By default, the view opens on the pod

@@ -102,6 +102,9 @@ def owners(
 ) -> View:
     """Show which objects own which, and what their selectors match.
 
+    Click an object to try other labels or to preview its deletion. Each step marks the objects that
+    it is about. The cards of deleted objects stay until your next action.
+
     Args:
         cluster: The cluster.
         namespace: The namespace. The default is all except the system namespaces.

@@ -79,7 +79,8 @@ def raft(
 ) -> View:
     """Show etcd's members, their Raft logs and their elections.
 
-    To cut the network, drag a line between two rows.
+    An entry has the color of its term, and is dashed until the member knows that it is committed.
+    Click a member to stop or isolate it. To cut the network, drag a line between two rows.
 
     Args:
         cluster: The cluster, or a standalone `EtcdCluster`.

@@ -111,6 +111,8 @@ def traffic(
 ) -> View:
     """Show a request from a pod, hop by hop.
 
+    If the node's kube-proxy is stopped, a change to the Service marks its rules as out of date.
+
     The buttons replay the requests since the previous display, with any changes to the Service in
     between, in up to 20 steps. With a `url`, Step sends a request if there is none to replay,
     whereas the first call of `step` always sends one. A request to a node port is drawn on the node

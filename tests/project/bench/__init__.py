@@ -11,6 +11,7 @@ with the previous run. pytest runs the same functions at a small size to keep th
 - `bench_story_cost`, `bench_long_use`: Stepping through a node failure, and 700 operations in the
   workbench.
 - `bench_load`, `unread_telemetry`: A load, and logs and metrics that are never read.
+- `load_beside_release FOLDER`: A load on misbehaving servers, next to another checkout.
 - `in_browser`: The time from a click to the updated view in JupyterLab.
 - `beside_etcd`, `beside_kmock`: kubelab's speed, next to that of a real etcd and of kmock.
 

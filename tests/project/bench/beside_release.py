@@ -2,6 +2,10 @@
 
 Each scene of `scenes.py` runs in a new process with cached bytecode. The two checkouts take turns,
 so that a busy machine slows both alike, and the median of each is reported.
+
+A click is timed from the page's message to the kernel's answer, without the browser's drawing.
+Repeated actions are averaged, `start` and `sandbox` give the median of several turns, and memory is
+the peak resident set size.
 """
 
 import argparse

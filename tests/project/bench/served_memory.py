@@ -2,6 +2,9 @@
 
 Run `python -m tests.project.bench.served_memory [WORKLOAD ...]` on Linux. Each workload gets its
 own process, and the exit status is 1 if one of them grows by more than `MAX_RATIO`.
+
+`--keep-all` measures without the history limit of `kubelab serve`. The workload `cronjob` adds a
+CronJob that runs every minute, and a pod that logs every second.
 """
 
 from __future__ import annotations

@@ -3,4 +3,9 @@
 `control.py` defines a control, `dispatch.py` collects and applies a view's controls, and
 `journal.py` runs commands and undoes them. `objects.py`, `workloads.py` and `additions.py` declare
 the controls that all views share.
+
+## Add an action to an object's menu
+
+Add a `Control` to `_list_object_controls` in `kubelab/views/core/controls/objects.py`, with the
+command that it runs. Set `shows_output` if the command is run for what it prints.
 """

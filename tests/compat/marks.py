@@ -39,6 +39,11 @@ REVIEWS = {
     "e4e5a75/grading": {"eve": ["app-traffic/publish", "week12/second-app"]},
     "e4e5a75/access": {"gus": ["week12/viewer"]},
     "e4e5a75/members": {"gus": ["etcd/survive-two"]},
+    "4670595/grading": {
+        "cat": ["week14/alias", "week14/claim"],
+        "dan": ["week14/alias", "week14/claim"],
+        "fay": ["week14/alias"],
+    },
 }
 
 

@@ -12,9 +12,10 @@ stores no pass, so it also goes to review if its solution follows a Check from a
 now fails.
 
 A manifest stores no release. If it fails, it goes to review when it has met a rule that 0.13.0
-lacked: PostgreSQL 18 refuses its volume, a certificate or a route's port is rejected, or a
-provisioner refuses its claim, does not expand it, or ties an `Immediate` volume to a node. In your
-own task with a `certificate` check, it gets zero.
+lacked: a Corefile, a certificate or a route's port is rejected, glibc ignores the records of a
+rewritten name, PostgreSQL 18 refuses its volume, or a provisioner refuses its claim, does not
+expand it, or ties an `Immediate` volume to a node. In your own task with a `certificate` check, it
+gets zero.
 
 Some earlier work differs in other ways:
 

@@ -20,6 +20,8 @@ class NewRule(Enum):
     NO_EXPANSION = "a provisioner does not expand a volume"
     CERTIFICATE = "a certificate is rejected"
     BACKEND_PORT = "a route is rejected for the port of its backend"
+    COREFILE = "CoreDNS rejects a Corefile"
+    OTHER_NAME = "glibc ignores the records of a rewritten name"
 
 
 _watchers: Watchers[NewRule] = Watchers()

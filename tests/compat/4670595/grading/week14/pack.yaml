@@ -1,0 +1,3 @@
+format: 8
+title: Week 14
+order: [alias, claim]

@@ -152,7 +152,8 @@ class Grader:
         records = {one.files[0]: own[one.files[0]] for one in hand_ins if one.format == "attempts"}
         kept = [task for one in hand_ins if one.is_code for task in list_kept_locations(one, own)]
         marks += flag_renamed_tasks(records, kept, files, self.tasks)
-        if not self.runs_code:
+        # A work file from a script may have no code that the grader could run.
+        if not self.runs_code and any(one.is_code for one in hand_ins):
             marks = [self._offer_code(mark) for mark in marks]
         best = doubts.flag_unrestored(choose_best_marks(marks, self.items), doubted)
         # The student never saw the results in an inner folder as their own.

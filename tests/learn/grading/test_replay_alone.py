@@ -102,6 +102,20 @@ solution: |
     assert cause in reason and "the ConfigMap exists" not in reason
 
 
+@pytest.mark.slow
+def test_running_code_is_suggested_only_if_there_is_some(tmp_path):
+    with open_notebook(tmp_path / "student") as student:
+        student.run(f"t = challenge({TASK!r})")
+        student.run("t.cluster.terminal(t.item.solution.text)")
+        assert student.run("t.check()")
+        files = student.list_hand_ins()
+    rows = grade(tmp_path, TASK, files, runs_code=False)
+    assert rows["progress"]["points"] == rows["both"]["points"] == FLAGGED
+    assert "outside the widget" in rows["progress"]["comments"]
+    assert "--run-code" in rows["both"]["comments"]
+    assert "--run-code" not in rows["progress"]["comments"]
+
+
 @pytest.mark.parametrize("options", [[], ["--replay-only"]])
 @pytest.mark.parametrize("assignment", ["ckad/cron-job", "07.1", "build/scheduler", "incident 3"])
 def test_no_code_runs_unless_the_teacher_asks(tmp_path, assignment, options):

@@ -43,6 +43,7 @@ OUTSIDE_PAGES = {
     "CHANGELOG.md": "changes.md",
     "CONTRIBUTING.md": "contributing.md",
     "kubelab/README.md": "reference/source-index.md",
+    "kubelab/RECIPES.md": "reference/recipes.md",
     "notebooks/README.md": "course.md",
     "notebooks/glossary.md": "glossary.md",
     "tests/README.md": "reference/testing.md",

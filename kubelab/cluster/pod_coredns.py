@@ -14,7 +14,6 @@ from kubelab.network.resolvconf import DNS_IMAGE
 from kubelab.node.runtime.arguments import list_arguments
 from kubelab.node.runtime.cri.errors import CannotStart
 from kubelab.node.runtime.process import ANONYMOUS, TOKEN_PATH, Process
-from kubelab.sim.records import new_rules
 from kubelab.sim.records.differences import (
     ALL_NODES,
     CONTENTS,
@@ -105,8 +104,7 @@ class DnsStartup:
         try:
             loaded = config.load(str(text or ""), path, files)
         except CorefileError as mistake:
-            self._record([*self.differences, config.describe_rejection(mistake, path)])
-            new_rules.announce(new_rules.NewRule.COREFILE)
+            self._record([*self.differences, config.report_rejection(mistake, path)])
             for line in (str(mistake), *mistake.list_hints()):
                 process.log(line)
             process.exit(1)

@@ -16,9 +16,8 @@ shown without their namespace, as in kubectl.
 
 ## Add a narration sentence
 
-Add it to the component's `narration.py`, with the placeholders that `kubelab/sim/templates.py`
-explains. If it needs a value that the event lacks, record that with `self.note(…)`. `pytest
-tests/explain --update-golden` shows the sentence in context.
+Add it to the component's `narration.py`. If it needs a value that the event lacks, record that with
+`self.note(…)`. `pytest tests/explain --update-golden` shows the sentence in context.
 """
 
 from __future__ import annotations

@@ -21,6 +21,7 @@ TEXTS = [
     ROOT / "README.md",
     ROOT / "CONTRIBUTING.md",
     *(ROOT / folder / "README.md" for folder in ("kubelab", "notebooks", "tests", "website")),
+    ROOT / "kubelab/RECIPES.md",
     ROOT / "notebooks/glossary.md",
     *sorted((ROOT / "docs").rglob("*.md")),
 ]

@@ -28,8 +28,8 @@ CONTRIBUTING = "".join(
     include_docstrings((ROOT / name).read_text("utf-8"))
     for name in (
         "CONTRIBUTING.md",
-        "docs/reference/recipes.md",
         "docs/reference/publishing.md",
+        "kubelab/RECIPES.md",
         "tests/README.md",
         "website/README.md",
     )

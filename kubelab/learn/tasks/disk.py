@@ -6,8 +6,8 @@ No symbolic link is followed, and no file is replaced or deleted until its text 
 
 These apply to each task and seed:
 
-- A file can have 1 MB, and there can be 500 files or 5 MB in total. Beyond that, a file from the
-  terminal stays in memory, and one on disk is not loaded.
+- A file can be up to 1 MB, and there can be 500 files or 5 MB in total. Beyond that, a file from
+  the terminal stays in memory, and one on disk is not loaded.
 - A binary file of more than about 10 kB is loaded and recorded only when a command refers to it, up
   to 100 kB. A work file still includes it.
 - There can be 30 earlier versions of each file, and 1,000 or 10 MB in total. Beyond that, the

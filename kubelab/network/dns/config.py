@@ -25,6 +25,7 @@ from kubelab.network.dns.corefile import (
     ParsedBlock,
     Parser,
     Token,
+    UnknownDirectiveError,
 )
 from kubelab.network.dns.names import DNS_PORT, parse_zones, split_zone_key
 from kubelab.network.dns.plugins import (
@@ -48,6 +49,7 @@ from kubelab.network.dns.plugins import (
     transfer,
     unsimulated,
 )
+from kubelab.sim.records import new_rules
 from kubelab.sim.records.differences import ALL_NODES, CONTENTS, Difference, compare_settings
 from kubelab.sim.tree import freeze
 
@@ -251,5 +253,9 @@ def compare(config: Config) -> list[Difference]:
     ]
 
 
-def describe_rejection(error: CorefileError, path: str) -> Difference:
+def report_rejection(error: CorefileError, path: str) -> Difference:
+    """Tell the grader that CoreDNS has rejected a Corefile, and return what the cluster records."""
+    # A misspelled plugin has failed in every release.
+    if not isinstance(error, UnknownDirectiveError):
+        new_rules.announce(new_rules.NewRule.COREFILE)
     return Difference(NAME, ALL_NODES, path, CONTENTS, "valid", "invalid", error=error.describe())

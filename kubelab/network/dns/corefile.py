@@ -106,6 +106,10 @@ class CorefileError(ValueError):
         return [f"kubelab: the error is in {self.location}"] if self.location else []
 
 
+class UnknownDirectiveError(CorefileError):
+    """A line begins with a word that is no plugin's name."""
+
+
 class Token(NamedTuple):
     text: str
     line: Line
@@ -275,7 +279,8 @@ class Parser(Cursor):
 
     def _read_directive(self) -> tuple[Token, ...]:
         if self.known is not None and self.word not in self.known:
-            raise self.make_parse_error(f"Unknown directive '{self.word}'")
+            error = self.make_parse_error(f"Unknown directive '{self.word}'")
+            raise UnknownDirectiveError(str(error), self.line, self.path)
         first, depth = self.index, 0
         while self.advance():
             if self.word == "{":

@@ -49,7 +49,6 @@ from kubelab.network.dns.zone import build_entry, find_override, update_zone
 from kubelab.network.kernel import Kernel
 from kubelab.network.payloads import MAX_TRACED_ANSWERS, HttpRequest, HttpResponse, RequestOutcome
 from kubelab.sim.kernel import SECOND, Event, RoutineTimer
-from kubelab.sim.records import new_rules
 from kubelab.sim.records.differences import ALL_NODES, Difference, list_notices
 from kubelab.sim.records.metrics import HEADERS, Family, format_metrics
 
@@ -214,9 +213,8 @@ class CoreDNS(Client):
         self._start_informers()
 
     def _reject(self, error: CorefileError, *lines: str) -> None:
-        self._record_differences([configuration.describe_rejection(error, self.config.path)])
+        self._record_differences([configuration.report_rejection(error, self.config.path)])
         self.note(mistake=error.describe())
-        new_rules.announce(new_rules.NewRule.COREFILE)
         for line in (*lines, *error.list_hints()):
             self.log(line)
 

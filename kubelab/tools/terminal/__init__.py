@@ -36,7 +36,7 @@ lost or silent kernel.
 - A script or a paste of more than 1 million characters is refused. Output of that length is cut to
   its end.
 - If the files exceed 50 MB or 5,000 entries, the command line stops with "No space left on device".
-- Downloads other than manifests say what to use instead.
+- Only manifests can be downloaded. For anything else, the command says what to use instead.
 - To edit an object in a script, write `KUBE_EDITOR="sed -i …" kubectl edit`.
 - `ssh NODE COMMAND` reads the keyboard only with `-t`. On a node, kubectl has no `-w`, `attach`,
   `port-forward`, `edit`, `-k` or downloads, and kubeadm needs `-y` or `-f` instead of a typed

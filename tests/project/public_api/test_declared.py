@@ -32,7 +32,8 @@ def test_every_declared_name_exists():
 
 def test_the_manual_and_the_notebooks_use_only_declared_names():
     pages = [ROOT / "README.md", *ROOT.glob("docs/**/*.md"), *ROOT.glob("notebooks/**/*.md")]
-    pages += STARTERS
+    pages += [*STARTERS, *ROOT.glob("kubelab/*.md"), ROOT / "tests/README.md"]
+    pages.append(ROOT / "website/README.md")
     texts = {path: include_docstrings(path.read_text("utf-8")) for path in pages}
     texts |= {path: join_cells(path.read_text("utf-8")) for path in list_notebooks()}
     undeclared = {

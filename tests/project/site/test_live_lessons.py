@@ -120,6 +120,23 @@ def test_the_live_front_page_shows_its_command_line_on_a_small_laptop(visit):
     assert all(is_in_sight(player.locator(one)) for one in (".kl-console", ".kl-headline"))
 
 
+def test_a_reader_edits_the_corefile_and_sees_the_line_that_decides(visit):
+    visitor = visit(viewport={"width": 1366, "height": 650}, reduced_motion="reduce")
+    visitor.page.goto(f"{visitor.served}lessons/dns/")
+    player = visitor.page.locator("[id='dns/other-namespace']")
+    player.scroll_into_view_if_needed()
+    player.get_by_role("button", name="Skip", exact=True).click()
+    player.locator(".kl").press("End")
+    go_live(player, player.get_by_role("link", name="Try it live"))
+    bench = Bench(player.locator(".kl")).wait()
+    bench.select("tab", "chain").press("Edit the Corefile…")
+    editor = player.locator(".kl-editor textarea")
+    rule = "rewrite name api.shop.svc.cluster.local api.default.svc.cluster.local"
+    editor.fill(editor.input_value().replace("ready\n", f"ready\n    {rule}\n"))
+    assert "Line 7 of the Corefile rewrites api.shop" in bench.press("Preview").sentence
+    assert "CoreDNS has reloaded its Corefile" in bench.press("Apply").finish().sentence
+
+
 @pytest.mark.promise
 def test_a_lesson_is_finished_on_its_page_with_a_reload_and_a_second_tab(visit):
     Files.sent.clear()

@@ -84,8 +84,8 @@ def test_a_notebook_brings_its_solved_attempts(path):
 @pytest.mark.parametrize("path", mark_promises(WORK_FILES, ONE_PER_FORMAT), ids=name_case)
 def test_a_restored_work_file_gets_the_points_of_its_release(path, tmp_path):
     grading = shutil.copytree(path.parents[1], tmp_path / "grading")
-    for other in (grading / "hand-ins").iterdir():
-        other.unlink()
+    shutil.rmtree(grading / "hand-ins")
+    (grading / "hand-ins").mkdir()
     assert learn.restore_work(path) and learn.save_work(grading / "hand-ins" / path.name)
     options = {"hand_ins": grading / "hand-ins", "assignment": grading / "assignment.yaml"}
     assert path.stem in assert_marks(path.parents[1], tmp_path / "out", "--run-code", **options)

@@ -5,17 +5,17 @@ and links therefore store their releases. Anyone can edit those, so they never e
 
 ## Which work goes to review
 
-An attempt or a link stores the releases that made its changes. Work from 0.12.0 or earlier has an
-unknown release, which counts as another one, and so does a patch release. Continuing the work keeps
-its releases, and Start over clears them. Work that only looks still gets zero, and so does a
-solution that was opened before any pass. A link stores no pass, so it also goes to review if its
-solution follows a Check from another release that now fails.
+An attempt or a link stores the releases that made its changes. A patch release counts as another
+release, and so does the unknown one of work from 0.12.0 or earlier. Continuing the work keeps its
+releases, and Start over clears them. Work that only looks still gets zero, and so does a solution
+that was opened before any pass. A link stores no pass, so it also goes to review if its solution
+follows a Check from another release that now fails.
 
 A manifest stores no release. If it fails, it goes to review when it has met a rule that is stricter
 than in 0.13.0: a certificate or a route's port is rejected, a Corefile is rejected for anything but
-an unknown plugin, glibc ignores the records of a rewritten name, PostgreSQL 18 refuses its volume,
-or a provisioner refuses its claim, does not expand it, or ties an `Immediate` volume to a node. In
-your own task with a `certificate` check, it gets zero.
+a misspelled plugin, glibc ignores the records of a rewritten name, PostgreSQL 18 refuses its
+volume, or a provisioner refuses its claim, does not expand it, or ties an `Immediate` volume to a
+node. In your own task with a `certificate` check, such a manifest gets zero.
 
 Some earlier work differs in other ways:
 

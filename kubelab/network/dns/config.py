@@ -255,7 +255,7 @@ def compare(config: Config) -> list[Difference]:
 
 def report_rejection(error: CorefileError, path: str) -> Difference:
     """Tell the grader that CoreDNS has rejected a Corefile, and return what the cluster records."""
-    # A misspelled plugin has failed in every release.
-    if not isinstance(error, UnknownDirectiveError):
+    # A misspelled plugin failed in 0.13.0 too, but that release took `lameduck` for a plugin.
+    if not isinstance(error, UnknownDirectiveError) or error.word == "lameduck":
         new_rules.announce(new_rules.NewRule.COREFILE)
     return Difference(NAME, ALL_NODES, path, CONTENTS, "valid", "invalid", error=error.describe())

@@ -109,6 +109,10 @@ class CorefileError(ValueError):
 class UnknownDirectiveError(CorefileError):
     """A line begins with a word that is no plugin's name."""
 
+    def __init__(self, error: CorefileError, word: str) -> None:
+        super().__init__(str(error), error.line, error.path)
+        self.word = word
+
 
 class Token(NamedTuple):
     text: str
@@ -280,7 +284,7 @@ class Parser(Cursor):
     def _read_directive(self) -> tuple[Token, ...]:
         if self.known is not None and self.word not in self.known:
             error = self.make_parse_error(f"Unknown directive '{self.word}'")
-            raise UnknownDirectiveError(str(error), self.line, self.path)
+            raise UnknownDirectiveError(error, self.word)
         first, depth = self.index, 0
         while self.advance():
             if self.word == "{":

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import Literal, NamedTuple, TypedDict
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import key_of
+from kubelab.api.objects import key_of, owners_of
 from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.explain.readers.milestones import Milestone
 from kubelab.explain.records.holds import fill_hold_text, get_reason
@@ -320,7 +320,7 @@ def _describe_sight(parts: Sequence[Part], work: Sequence[Work]) -> str:
     if work:
         return wording.describe_sight(work)
     if part.slot.actor == COLLECTOR and part.gauge:
-        references = (one["metadata"]["ownerReferences"][0] for one in part.gauge.current.objects)
+        references = (ref for one in part.gauge.current.objects for ref in owners_of(one))
         owners = {f"{one['kind']}/{one['name']}" for one in references}
         return f"owner {min(owners)} is gone" if len(owners) == 1 else "their owners are gone"
     if part.is_measured:

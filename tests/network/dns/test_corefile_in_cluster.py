@@ -47,7 +47,12 @@ def test_pods_disabled_removes_pod_records() -> None:
 
 @pytest.mark.parametrize(
     ("line", "rules"),
-    [("cache 0", {new_rules.NewRule.COREFILE}), ("rewrit name a b", set()), ("log", set())],
+    [
+        ("cache 0", {new_rules.NewRule.COREFILE}),
+        ("lameduck 5s", {new_rules.NewRule.COREFILE}),
+        ("rewrit name a b", set()),
+        ("log", set()),
+    ],
 )
 def test_the_grader_learns_of_a_rejection_unless_a_plugin_is_misspelled(line, rules):
     with new_rules.watch() as applied:

@@ -15,6 +15,7 @@ from collections.abc import Sequence
 from typing import Any, NamedTuple
 
 from kubelab.api import kinds, quantity
+from kubelab.api.formats.durations import parse_go
 from kubelab.api.helpers.quotas import get_pod_usage
 from kubelab.api.helpers.status_conditions import get_condition, is_ready
 from kubelab.api.objects import (
@@ -431,7 +432,7 @@ def parse_resource_metrics(
         amounts = [row["usage"].get(name) for row in rows]
         if amounts and None not in amounts:
             used = sum(quantity.milli_value(amount) for amount in amounts)
-            window = int(float(item["window"].rstrip("s")) * SECOND)
+            window = parse_go(item["window"])
             metrics[name_of(item)] = PodMetric(used, parse_timestamp(item["timestamp"]), window)
     return metrics
 

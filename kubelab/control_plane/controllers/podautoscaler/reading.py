@@ -58,6 +58,7 @@ class Reading(NamedTuple):
         return "CPU" if self.metric == "cpu" else self.metric
 
     def format_amount(self, amount: int) -> str:
+        """Format a usage or a target in the units of `kubectl top`, so that the two compare."""
         if self.is_percent:
             return f"{amount}%"
         if self.metric == "memory":

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
+from kubelab.api.helpers import amounts as readable
 from kubelab.api.helpers.tolerations import (
     Taint,
     find_untolerated_taint,
@@ -85,9 +86,10 @@ def sum_requests(node: Obj, pods: Sequence[Obj]) -> dict[str, int]:
 
 
 def format_amount(resource: str, amount: int) -> str:
+    """Format an amount so that its resource is clear, such as `1.5 CPU` or `512Mi`."""
     if resource == "cpu":
-        return f"{amount / 1000:g} CPU"
-    return f"{amount // MIB}Mi" if amount % GIB else f"{amount // GIB}Gi"
+        return readable.format_resource(resource, amount)
+    return readable.format_amount(resource, amount)
 
 
 def find_objection(pod: Obj, node: Obj, others: Sequence[Obj]) -> tuple[str, str] | None:

@@ -125,6 +125,12 @@ def differing(pair: Pair, commands: list[str], *, changing: bool = False) -> lis
                 pair.alone(command)
             continue
         real, ours, left = pair.run(command)
+        # The real kubectl sends more requests, which take simulated time. If an Event has changed
+        # in that time, the two have read different objects, so both read again after the change.
+        has_moved = any(text.startswith(MOVING) for text in left)
+        if not changing and has_moved and told(real) != told(ours):
+            pair.cluster.run(5)
+            real, ours, left = pair.run(command)
         if command in WARNS_IN_ANY_ORDER:
             real = real._replace(err="".join(sorted(real.err.splitlines(keepends=True))))
         if command in TIES_IN_ANY_ORDER:

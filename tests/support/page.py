@@ -28,7 +28,11 @@ class Page:
         return self.reply
 
     def select(self, kind, name):
-        self.ask("select", kind=kind, name=name)
+        """Click an item of the picture or, as `Workbench.select` does, a tab or a question."""
+        if kind in ("tab", "question"):
+            self.ask(kind, name=name)
+        else:
+            self.ask("select", kind=kind, name=name)
 
     def use(self, name, value="", **content):
         """Use a control, and return its error, if any."""

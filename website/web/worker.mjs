@@ -12,7 +12,7 @@ const PACKAGES = { extractDir: "/lib/python3.14/site-packages" };
 let unpackData = null;
 const needsData = ({ what, with: values, content }) =>
   content?.command === "control" ||
-  content?.kind === "question" ||
+  content?.command === "question" ||
   (what && what !== "open" && values.kind !== "resize");
 
 // Pyodide waits forever if it cannot download its interpreter, so that goes into the cache first.

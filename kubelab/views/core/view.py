@@ -40,7 +40,7 @@ from kubelab.views.core.controls.journal import get_journal, get_terminal, run_c
 from kubelab.views.core.cursor import Cursor, Stops
 from kubelab.views.core.desk import get_desk, lock_of
 from kubelab.views.core.drawing.chips import CHIP
-from kubelab.views.core.drawing.picture import WIDTH, Picture
+from kubelab.views.core.drawing.picture import LINK, WIDTH, Picture
 from kubelab.views.core.drawing.workload_colors import inherit_colors
 from kubelab.views.core.experiment import get_open_experiment
 from kubelab.views.core.exports import still
@@ -83,6 +83,7 @@ class View(Nesting, PublicApi):
         "alert",
         "before_step",
         "by",
+        "click",
         "climb",
         "copy_for",
         "cursor",
@@ -704,18 +705,20 @@ class View(Nesting, PublicApi):
         Example:
             >>> result = views.cluster(c).select("node", "node-1")
         """
+        self.click(kind, name)
+        self.bring_output()
+        return self
+
+    def click(self, kind: str, name: str) -> None:
+        """Handle a click on an item of this view's own picture. No host overrides this."""
         with lock_of(self.cluster):
-            if kind != "tab":
-                # A tab only shows more about the selected item, so it does not change the
-                # selection.
+            if kind != LINK:
                 self.desk.selection = (kind, name) if kind else None
             picked = self.kind.pick is not None and bool(kind) and self.kind.pick(self, kind, name)
             if kind == CHIP:
                 self.player.tour.chosen = Arrival(self.cursor, self.player.shared)
             if not picked:
                 self.desk.refresh()
-        self.bring_output()
-        return self
 
     def deselect_deleted(self) -> None:
         """Clear the selection once its object has left the map in which the user is working.

@@ -17,7 +17,7 @@ from kubelab.views.core.drawing.fonts import (
     measure_text,
     shorten_name,
 )
-from kubelab.views.core.drawing.picture import GROUND, STACK_BELOW, Picture, draw_rect
+from kubelab.views.core.drawing.picture import GROUND, LINK, STACK_BELOW, Picture, draw_rect
 from kubelab.views.core.frames.words import plural
 from kubelab.views.dns_view import dns_way
 from kubelab.views.dns_view.chain import Chain
@@ -138,7 +138,7 @@ def _add_plugins(picture: Picture, data: Frame, x: float, y: float, w: float) ->
         w,
         18,
         body,
-        kind="tab",
+        kind=LINK,
         name="chain",
         label=f"{names}: show each plugin and its line in the Corefile",
         facts=(chain["fact"],),

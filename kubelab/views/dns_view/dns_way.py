@@ -15,7 +15,7 @@ from kubelab.views.core.drawing.diagram import (
 from kubelab.views.core.drawing.evidence import constant
 from kubelab.views.core.drawing.fonts import measure_text, shorten_name
 from kubelab.views.core.drawing.marks import GONE, draw_badge
-from kubelab.views.core.drawing.picture import GROUND, STACK_BELOW, Picture, Piece, draw_rect
+from kubelab.views.core.drawing.picture import GROUND, LINK, STACK_BELOW, Picture, Piece, draw_rect
 from kubelab.views.core.frames.words import plural
 from kubelab.views.dns_view.query_path import QueryPath
 from kubelab.views.request_parts.hops import OUTSIDE, Arrow, get_packet_patterns
@@ -123,7 +123,7 @@ def add_service(
             w - 8,
             17,
             body,
-            kind="tab",
+            kind=LINK,
             name="hops",
             label=label,
             facts=facts,

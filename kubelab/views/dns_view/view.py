@@ -30,6 +30,7 @@ from kubelab.views.core.arguments import (
     resolve_pod_name,
 )
 from kubelab.views.core.drawing.chips import CHIP
+from kubelab.views.core.drawing.picture import LINK
 from kubelab.views.core.frames.account import Component
 from kubelab.views.core.inspection import health
 from kubelab.views.core.stepping import cursors, moves
@@ -214,11 +215,11 @@ def on_pick(view: View, kind: str, name: str) -> bool:
     if kind == CHIP:
         _show_lookup(view, name)
         return False
-    if (kind, name) == ("tab", "hops"):
+    if (kind, name) == (LINK, "hops"):
         view.options = {**view.options, "expanded": True}
         view.refresh()
         return True
-    if (kind, name) == ("tab", "chain"):
+    if (kind, name) == (LINK, "chain"):
         shown = view.inner if view.inner and view.inner.is_preview else view
         shown.options = {**shown.options, "chain": (shown.frame["lookup"], True), "file": False}
         view.refresh()

@@ -150,7 +150,7 @@ def test_one_line_gives_a_service_a_second_name():
     page = run_cell("dns/other-namespace")
     assert "edit-corefile" not in page.live.view.drawn_controls
     tell(page)
-    page.select("tab", "chain")
+    page.select("link", "chain")
     assert page.live.view.drawn_controls["edit-corefile"].at
     corefile = page.ask("control", name="edit-corefile", phase="open")["form"]["fields"][0]["value"]
     line = text["source"].split("```")[1].removeprefix("text")

@@ -68,7 +68,7 @@ class Page:
 
     def visit_tabs(self):
         for tab in TABS:
-            self.ask("select", kind="tab", name=tab)
+            self.ask("tab", name=tab)
 
 
 def run_cells(notebook):

@@ -116,4 +116,4 @@ class Reader:
         for line in COMMANDS.splitlines():
             self.type(line)
         for tab in TABS:
-            self.send("select", kind="tab", name=tab)
+            self.send("tab", name=tab)

@@ -254,10 +254,10 @@ def test_a_link_repeats_controls_and_undo():
 def test_a_link_repeats_the_laboratories_but_no_what_if():
     browser = Browser()
     browser.ask("open")
-    browser.reply("select", kind="tab", name="scheduler")
+    browser.reply("tab", name="scheduler")
     assert not browser.use("new-pod")
     for tab, control, value in (("etcd", "put", {}), ("dns", "look-up", "")):
-        browser.reply("select", kind="tab", name=tab)
+        browser.reply("tab", name=tab)
         assert not browser.use(control, value)
         browser.ask("tick", seconds=0.3)
     browser.reply("act")
@@ -320,7 +320,7 @@ def test_a_question_leaves_the_link_and_the_visitors_cluster_alone():
     browser = Browser()
     assert browser.ask("open")["whole"]["head"]["starts"]
     events = browser.events
-    browser.reply("select", kind="question", name="dns/other-namespace")
+    browser.reply("question", name="dns/other-namespace")
     assert browser.reply("finish")["update"]["head"]["experiment"]["answer"]
     assert (browser.events, browser.ask("state")["actions"]) == (events, [])
     assert not browser.ask("tick", seconds=1)["stale_view"]

@@ -129,7 +129,7 @@ def test_a_reader_edits_the_corefile_and_sees_the_line_that_decides(visit):
     player.locator(".kl").press("End")
     go_live(player, player.get_by_role("link", name="Try it live"))
     bench = Bench(player.locator(".kl")).wait()
-    bench.select("tab", "chain").press("Edit the Corefile…")
+    bench.select("link", "chain").press("Edit the Corefile…")
     editor = player.locator(".kl-editor textarea")
     rule = "rewrite name api.shop.svc.cluster.local api.default.svc.cluster.local"
     editor.fill(editor.input_value().replace("ready\n", f"ready\n    {rule}\n"))

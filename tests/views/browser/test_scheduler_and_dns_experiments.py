@@ -47,7 +47,7 @@ def test_edit_the_corefile_from_the_picture(open_bench):
         "from tests.views.dns_view.scenes import build_cluster\nc = build_cluster()\n"
         "c.dns.resolve('shop.example.com', pod='client')\nviews.dns(c)"
     )
-    bench.select("tab", "chain").press("Edit the Corefile…")
+    bench.select("link", "chain").press("Edit the Corefile…")
     editor = bench.root.locator(".kl-editor textarea")
     rule = "name shop.example.com web.default.svc.cluster.local"
     editor.fill(editor.input_value().replace("ready\n", f"ready\n    rewirte {rule}\n"))

@@ -524,6 +524,6 @@ def test_a_link_stores_the_chapter_that_was_left(monkeypatch):
     while playground.live.view.cursor.chapter.label != "Scheduled":
         playground.command_view(widget, {"command": "step"})
     link = playground.on_state()
-    playground.command_view(widget, {"command": "select", "kind": "tab", "name": "scheduler"})
+    playground.command_view(widget, {"command": "tab", "name": "scheduler"})
     playground.command_view(widget, {"command": "step"})
     assert playground.live.view.player.detour.at == 1 and playground.on_state() == link

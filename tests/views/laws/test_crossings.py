@@ -237,7 +237,7 @@ def test_the_hops_of_a_query_cross_only_with_it(node):
     cluster = build(3, 3).fork()
     since = len(cluster.trace)
     cluster.dns.resolve("web", pod=f"on-{node}")
-    check_request_view(views.dns(cluster).select("tab", "hops"), since)
+    check_request_view(views.dns(cluster).select("link", "hops"), since)
 
 
 @pytest.mark.parametrize("seed", mark_others(range(0, 40, 4), "sweep", keep=2))

@@ -49,6 +49,8 @@ TRANSIENT_KINDS = (
     "line",
     "folder",
 )
+# A piece of this kind opens more of its view's picture, and leaves the selection as it is.
+LINK = "link"
 FONT = "DejaVu Sans, Verdana, Arial, sans-serif"
 
 

@@ -7,7 +7,7 @@ import { button, listen, make } from "./dom.js";
 // The commands after which an output no longer describes the picture.
 const OUTDATING = [
   ...["step", "tick", "back", "chapter", "finish", "replay", "first", "guess", "scrub", "jump"],
-  ...["mine", "run", "settle", "until", "undo", "redo", "leave"],
+  ...["mine", "run", "settle", "until", "undo", "redo", "leave", "question"],
 ];
 // The ways to arrange a verdict and its evidence (see questions.css), the easiest to read first.
 const PLACES = ["below", "columns", "beside", "beside wide", "beside narrow"];
@@ -78,8 +78,8 @@ export function createDock(root, parts) {
     setRaised(false);
     return hadText;
   }
-  function onCommand({ command, kind }) {
-    if (OUTDATING.includes(command) || kind === "question") parts.controls.output.collapse();
+  function onCommand({ command }) {
+    if (OUTDATING.includes(command)) parts.controls.output.collapse();
   }
   // A user who turns to what lies behind the sheet wants to see it.
   function uncover(part) {

@@ -33,14 +33,10 @@ export function createQuestionMenu(root, send, redraw) {
   }
   function buildGroup([title, color, questions], count) {
     const ask = ([name, text]) =>
-      button(
-        text.replace(/^What if /, ""),
-        () => send({ command: "select", kind: "question", name }),
-        {
-          "data-question": name,
-          "aria-label": text,
-        },
-      );
+      button(text.replace(/^What if /, ""), () => send({ command: "question", name }), {
+        "data-question": name,
+        "aria-label": text,
+      });
     return make(
       "section",
       {
@@ -83,10 +79,10 @@ export function createQuestionMenu(root, send, redraw) {
     return mode ? { ...head, headline: HEADLINES[mode].map((text) => [[text, ""]]) } : head;
   }
   // Whatever the user does next is about the picture, so the list makes way for it.
-  function onCommand({ command, kind, name }) {
+  function onCommand({ command, name }) {
     if (["fit", "whole", "here", "complete", "check", "tick"].includes(command)) return;
     isListOpen = false;
-    const opensMap = kind === "tab" && name === "map" && drawn;
+    const opensMap = command === "tab" && name === "map" && drawn;
     if (opensMap || ["step", "back", "finish"].includes(command)) isDismissed ||= Boolean(drawn);
   }
   // Returns false if the list is not open.

@@ -5,7 +5,7 @@ import { syncControls } from "./fields.js";
 
 export function createTabs(send) {
   const box = make("div", { class: "kl-tabs", role: "group", "aria-label": "Views" });
-  const use = ({ target }) => send({ command: "select", kind: "tab", name: target });
+  const use = ({ target }) => send({ command: "tab", name: target });
   const sync = syncControls(box, { use, hint() {} });
   function show({ tabs = [] }) {
     sync(tabs.map((tab) => ({ type: "button", ...tab, name: `tab-${tab.name}` })));

@@ -13,7 +13,7 @@ import { createVersionsPanel } from "./versions.js";
 // A line that only opens an editor. In any other line, the next command has to wait for the text.
 const ONLY_EDITOR = /^\s*(nano|n?vim?|emacs|code|gedit|editor)\s[^;&|\n]*$/;
 // The commands whose result is in the picture.
-const UNCOVERING = ["step", "tick", "back", "finish", "select", "control", "undo", "redo"];
+const UNCOVERING = ["step", "tick", "back", "finish", "select", "tab", "control", "undo", "redo"];
 // From the first width, a whole view fits beside a narrow column of goals. Only from the second
 // does a task that names no tab begin that way.
 const BESIDE_GOALS_PX = 940,
@@ -155,8 +155,7 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
     parts.playback.setPlaying(false);
     parts.dock.putAway();
     drawBar();
-    if (layout === "files" && head?.tab !== "map")
-      send({ command: "select", kind: "tab", name: "map" });
+    if (layout === "files" && head?.tab !== "map") send({ command: "tab", name: "map" });
     sizing.fit();
   }
   function returnToFiles() {
@@ -172,7 +171,7 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
     head.console?.undo && head.chapters?.items.some(([, , kind]) => kind !== "ending");
   function openBench(replays) {
     setLayout("bench");
-    if (task.tab && task.tab !== head.tab) send({ command: "select", kind: "tab", name: task.tab });
+    if (task.tab && task.tab !== head.tab) send({ command: "tab", name: task.tab });
     if (replays) send({ command: "replay" });
     redraw();
     focusStep(root);
@@ -316,8 +315,7 @@ export function createTaskPane({ root, parts, send, sizing, redraw }, connection
     beforePanel = isOpen ? before : null;
     drawBar();
     setLayout(isOpen ? "files" : before.layout);
-    if (!isOpen && before.tab !== head.tab)
-      send({ command: "select", kind: "tab", name: before.tab });
+    if (!isOpen && before.tab !== head.tab) send({ command: "tab", name: before.tab });
   }
   // Whatever can read a file comes after its save.
   function onCommand({ command, kind, text: line, do: action }) {

@@ -109,10 +109,7 @@ export function controls(send, toggle, playback) {
   const details = panel("Details of the selection", "details");
   const help = panel("Keys and terms", "help");
   const projector = panel("Projector mode", "projector");
-  const timeline = command("Show the timeline", "select", {
-    kind: "tab",
-    name: "timeline",
-  });
+  const timeline = command("Show the timeline", "tab", { name: "timeline" });
   const versus = command("Show both side by side", "side_by_side");
   const pin = command("", "pin");
   const replay = button("Replay this story", startOver);

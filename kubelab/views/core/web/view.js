@@ -53,7 +53,7 @@ export function render({ model, el, signal }) {
     if (["back", "chapter", "undo", "redo", "finish"].includes(message.command))
       playback.setPlaying(false);
     // All views of a cluster share the selection, but only the clicked one opens its details.
-    asked = ["select", "point"].includes(message.command) && !["", "tab"].includes(message.kind);
+    asked = ["select", "point"].includes(message.command) && !["", "link"].includes(message.kind);
     if (asked) document.dispatchEvent(new CustomEvent("kl-select", { detail: root }));
     if (!["tick", "fit", "whole", "check"].includes(message.command)) parts.controls.refusal.hide();
     parts.questions.onCommand(message);

@@ -2,6 +2,9 @@
 
 A command that moves the view or changes the cluster first gives the player the buttons' size.
 The page then receives one reply, with the new picture and whatever was put into `live.reply`.
+
+`select` and `point` come from the picture, and always go to the view that is displayed. Whatever a
+host draws around the picture has a command of its own: `tab`, `question` or `task`.
 """
 
 from __future__ import annotations
@@ -17,12 +20,13 @@ from kubelab.views.core.controls import dispatch, messages
 from kubelab.views.core.controls.control import Control, join_command
 from kubelab.views.core.exports import images
 from kubelab.views.core.inspection.yaml_panel import find_credit, format_id
-from kubelab.views.core.kind import BY_CHAPTER
+from kubelab.views.core.kind import BY_CHAPTER, SWEEP
 from kubelab.views.core.stepping import cursors, moves, outcome
 from kubelab.views.core.stepping.results import Arrival
 from kubelab.views.core.widgets import actions
 
 if TYPE_CHECKING:
+    from kubelab.views.core.view import View
     from kubelab.views.core.widgets.widget import LiveView
 
 Content = dict[str, Any]
@@ -163,16 +167,28 @@ def _on_use(live: LiveView, content: Content) -> None:
 
 
 def _on_select(live: LiveView, content: Content) -> None:
-    kind, name = str(content.get("kind", "")), str(content.get("name", ""))
-    if kind == "outcome":
-        live.show_result(live.view.descend(name))
-    elif kind == "tab" and live.root.describe_tabs():
-        live.root.look_inside(name)
-    elif kind == "question" and live.root.describe_tabs():
-        live.root.select(kind, name)
+    """Pass a click on the picture to the view that has drawn it, whatever the item's kind."""
+    view, kind, name = live.view, str(content.get("kind", "")), str(content.get("name", ""))
+    if view.by == SWEEP and kind:
+        # The picture of a sweep has nothing but its runs.
+        live.show_result(view.descend(name))
     else:
-        live.view.select(kind, name)
+        view.click(kind, name)
         live.view.owner.desk.selection = live.view.desk.selection
+
+
+def _on_tab(live: LiveView, content: Content) -> None:
+    _require_workbench(live).look_inside(str(content.get("name")))
+
+
+def _on_question(live: LiveView, content: Content) -> None:
+    _require_workbench(live).select("question", str(content.get("name")))
+
+
+def _require_workbench(live: LiveView) -> View:
+    if not live.root.describe_tabs():
+        raise Misuse("only the workbench has tabs and questions; open it with c.show()")
+    return live.root
 
 
 def _on_look_inside(live: LiveView, content: Content) -> None:
@@ -184,7 +200,7 @@ def _on_point(live: LiveView, content: Content) -> None:
     view, at = live.view, live.view.kind.at
     place = str(content["key"]), float(content["x"]), float(content["y"])
     kind, name = at(view.frame, view.picture(), *place) if at is not None else ("", "")
-    view.select(kind, name)
+    view.click(kind, name)
 
 
 def _on_action(live: LiveView, content: Content) -> None:
@@ -291,6 +307,8 @@ COMMANDS: dict[str, Callable[[LiveView, Content], object]] = {
     "guess": _on_guess,
     "use": _on_use,
     "select": _on_select,
+    "tab": _on_tab,
+    "question": _on_question,
     "look_inside": _on_look_inside,
     "do": _on_action,
     "point": _on_point,

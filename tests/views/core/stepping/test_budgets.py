@@ -115,13 +115,13 @@ def repeat(c, booted):
 def test_every_press_is_bounded(booted, c, small_budget, handled, workload, seed):
     page, chance = Page(c.show()), random.Random(f"{workload} {seed}")
     enter(page, *ENDLESS[workload])
-    commands = ["step", "step", "finish", "finish", "tick", "type", "undo", "select"]
+    commands = ["step", "step", "finish", "finish", "tick", "type", "undo", "tab"]
     for command in chance.sample(commands, len(commands)):
         tab = chance.choice(["map", "scheduler", "etcd", "node", "timeline"])
         content = {
             "tick": {"seconds": 3},
             "type": {"kind": "feed", "text": LOOK},
-            "select": {"kind": "tab", "name": tab},
+            "tab": {"name": tab},
         }
         size, handled[0] = len(c.trace), 0
         press(page, command, **content.get(command, {}))

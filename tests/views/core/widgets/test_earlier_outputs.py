@@ -66,7 +66,7 @@ def test_going_to_now_shows_what_the_last_cell_does(notebook):
 
 def test_an_output_returns_to_where_the_user_left_it(notebook):
     first = notebook.run(WEB, "c.show()").press("replay").press("step")
-    left = first.press("select", kind="tab", name="etcd").screen
+    left = first.press("tab", name="etcd").screen
     notebook.run(SHOP, MAP)
     assert first.is_earlier and first.screen == left and first.head["tab"] == "etcd"
 
@@ -74,9 +74,9 @@ def test_an_output_returns_to_where_the_user_left_it(notebook):
 def test_tabs_tell_the_earlier_story(notebook):
     def visit(output):
         tabs = ("scheduler", "etcd", "dns", "node", "map")
-        screens = [output.press("select", kind="tab", name=tab).screen for tab in tabs]
-        output.press("replay").press("step").press("select", kind="tab", name="scheduler")
-        return [*screens, output.press("finish").press("select", kind="tab", name="map").screen]
+        screens = [output.press("tab", name=tab).screen for tab in tabs]
+        output.press("replay").press("step").press("tab", name="scheduler")
+        return [*screens, output.press("finish").press("tab", name="map").screen]
 
     first = notebook.run(WEB, "c.show()")
     alone = notebook.run("", "c.fork().show()")

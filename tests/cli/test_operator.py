@@ -18,6 +18,7 @@ from kubelab.cluster import Cluster
 from kubelab.learn.units import crews
 from kubelab.tools.kubectl.remote import RemoteClient, from_kubeconfig
 from tests.project.test_docs import source_of
+from tests.tools.serve.test_user_certificates import create_credentials
 
 pytestmark = [pytest.mark.slow, pytest.mark.native]
 
@@ -100,7 +101,7 @@ def test_operator_authenticates_with_a_client_certificate(inline, tmp_path):
     config = tmp_path / "config"
     with Cluster(1, dns=False).serve(kubeconfig=config) as server:
         held = yaml.safe_load(config.read_text())
-        parts = server.authority.issue_client_cert("jane", ("system:masters",))
+        parts = create_credentials(server.cluster, tmp_path)
         names = ("client-certificate", "client-key")
         if inline:
             user = {f"{n}-data": b64encode(p).decode() for n, p in zip(names, parts, strict=True)}
@@ -113,7 +114,7 @@ def test_operator_authenticates_with_a_client_certificate(inline, tmp_path):
         remote, _ = from_kubeconfig(str(config))
         body = {"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"}
         answer = remote.request("POST", "/apis/authentication.k8s.io/v1/selfsubjectreviews", body)
-    assert answer.body["status"]["userInfo"]["username"] == "jane"
+    assert answer.body["status"]["userInfo"]["username"] == "mia"
 
 
 @pytest.mark.parametrize("lease", ["", "leader"])

@@ -39,12 +39,10 @@ REVIEWS = {
     "e4e5a75/grading": {"eve": ["app-traffic/publish", "week12/second-app"]},
     "e4e5a75/access": {"gus": ["week12/viewer"]},
     "e4e5a75/members": {"gus": ["etcd/survive-two"]},
-    "4670595/grading": {
-        "cat": ["week14/alias", "week14/claim"],
-        "dan": ["week14/alias", "week14/claim"],
-        "fay": ["week14/alias"],
-    },
+    "4670595/grading": {"cat": ["week14/alias", "week14/claim"]},
 }
+# The manifests that passed, and that a real cluster refuses. They name no release, and get zero.
+ZEROS = {"4670595/grading": {"dan": ["week14/alias", "week14/claim"], "fay": ["week14/alias"]}}
 
 
 def list_reviews(recorded, name):
@@ -62,6 +60,9 @@ def assert_marks(recorded, output, *options, hand_ins=None, assignment=None):
     assert now.keys() <= then.keys() if hand_ins else now.keys() == then.keys()
     for name, row in now.items():
         expected = dict(then[name])
+        for item in ZEROS.get(recorded.relative_to(HERE).as_posix(), {}).get(name, []):
+            points = float(expected["points"]) - float(expected[item])
+            expected |= {"points": f"{points:g}", item: "0"}
         if reviews := list_reviews(recorded, name):
             expected |= dict.fromkeys(["points", *reviews], "")
         texts = {"comments": "", "review": ""}

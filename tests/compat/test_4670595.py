@@ -11,7 +11,6 @@ import pytest
 
 from kubelab import learn
 from kubelab.learn.workspace import student
-from kubelab.sim.records.new_rules import NewRule
 from tests.compat.marks import assert_marks
 from tests.compat.test_47a4464 import describe_cluster
 
@@ -34,11 +33,10 @@ def folder(tmp_path, monkeypatch):
 
 
 @pytest.mark.native
-def test_the_hand_ins_keep_their_marks_or_go_to_review(folder):
+def test_the_hand_ins_keep_their_marks_unless_a_real_cluster_refuses_them(folder):
     now = assert_marks(GRADING, folder / "out")
-    assert NewRule.COREFILE.value in now["dan"]["comments"]
-    assert NewRule.REFUSED_CLAIM.value in now["dan"]["comments"]
-    assert NewRule.OTHER_NAME.value in now["fay"]["comments"]
+    assert "week14/alias: Not true yet" in now["dan"]["comments"]
+    assert "week14/claim: Not true yet" in now["dan"]["comments"]
 
 
 @pytest.mark.parametrize(

@@ -28,7 +28,6 @@ from kubelab.addons.ingress.routes import (
 )
 from kubelab.api.objects import EMPTY, NOTHING, Obj, get, key_of, labels_of, name_of, namespace_of
 from kubelab.api.selectors import compile_selector
-from kubelab.sim.records import new_rules
 
 KINDS = {"Exact": EXACT, "PathPrefix": PREFIX, "RegularExpression": PATTERN}
 HTTP, HTTPS = "HTTP", "HTTPS"
@@ -134,12 +133,10 @@ def validate_backend_ref(
         text = f"Backend ref to Service {key} not permitted by any ReferenceGrant"
         return "RefNotPermitted", f"{where}.namespace: Forbidden: {text}"
     if not isinstance(port, int):
-        new_rules.announce(new_rules.NewRule.BACKEND_PORT)
         return "UnsupportedValue", f"{where}.port: Required value: port cannot be nil"
     if key not in world.services:
         return "BackendNotFound", f'{where}.name: Not found: "{name}"'
     if find_service_port(world.services[key], port) is None:
-        new_rules.announce(new_rules.NewRule.BACKEND_PORT)
         return "BackendNotFound", f"No matching port for Service {name} and port {port}"
     return None
 
@@ -263,16 +260,6 @@ def validate_listener(gateway: Obj, listener: Obj, world: ClusterState) -> tuple
     if listener["protocol"] == HTTP:
         return None
     key = get_secret_key(gateway, listener)
-    problem = _validate_certificate_ref(gateway, listener, key, world)
-    # Earlier releases rejected only a Secret that does not exist.
-    if problem and (not key or key in world.secrets):
-        new_rules.announce(new_rules.NewRule.CERTIFICATE)
-    return problem
-
-
-def _validate_certificate_ref(
-    gateway: Obj, listener: Obj, key: str, world: ClusterState
-) -> tuple[str, str] | None:
     if not key:
         text = "Required value: certificateRefs must be defined for TLS mode terminate"
         return "InvalidCertificateRef", f"tls.certificateRefs: {text}"

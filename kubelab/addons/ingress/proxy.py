@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.addons.ingress import narration, routes
 from kubelab.addons.ingress.backends import Endpoint
-from kubelab.addons.ingress.certificates import INVALID, OTHER_HOST, Choice
+from kubelab.addons.ingress.certificates import Choice
 from kubelab.addons.ingress.route_records import compare_routes
 from kubelab.addons.ingress.routes import BackendRef, HeaderModifier, Route
 from kubelab.api.client.client import Client
@@ -24,7 +24,6 @@ from kubelab.network.payloads import Hop, HttpRequest, HttpResponse, RequestOutc
 from kubelab.node.programs.nginx_proxy import describe_timeout
 from kubelab.node.programs.webserver import REASON_PHRASES
 from kubelab.sim.kernel import Event, to_datetime
-from kubelab.sim.records import new_rules
 
 if TYPE_CHECKING:
     from kubelab.node.runtime.process import Process
@@ -116,9 +115,6 @@ class Proxy(Client):
                 record = Obj(tls.build_record(request, failure), **source)
                 record = Obj(record, is_default=not choice.chain)
                 self.note(handshake=record, route_kind=self.route_kind, proxy_pod=self.pod)
-                # Without a Secret, the answer has no certificate that could have been accepted.
-                if choice.chain or choice.fault in (INVALID, OTHER_HOST):
-                    new_rules.announce(new_rules.NewRule.CERTIFICATE)
                 self.kernel.reply(flow_id, failure)
                 return
             self.presented[flow_id] = chain

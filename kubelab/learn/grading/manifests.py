@@ -15,10 +15,8 @@ from kubelab.learn.packs import packs
 from kubelab.learn.packs.playing.stage import Stage
 from kubelab.learn.packs.results.verdicts import truncate_value
 from kubelab.learn.saved_work.answer_names import is_named_after
-from kubelab.sim.records import new_rules
 
 REJECTED = "kubectl apply failed."
-NEW_RULE = "The manifest may have passed before kubelab 0.14.0, but now {}."
 
 
 def grade_manifests(job: Job, item: GradedItem, texts: dict[str, str]) -> None:
@@ -36,26 +34,13 @@ def grade_manifests(job: Job, item: GradedItem, texts: dict[str, str]) -> None:
     marks = []
     for names in dict.fromkeys(filter(None, [*answers, others, *zip(others)])):
         manifest = "".join(f"---\n{readable[name]}\n" for name in names)
-        with new_rules.watch() as applied:
-            mark = job.run_check(item, partial(_grade_manifest, job, item, manifest))
-        # Unlike a stored attempt, a manifest does not say with which release it has worked.
-        if applied and not mark.needs_review and not _is_new_task(job, item):
-            clauses = " and ".join(dict.fromkeys(rule.value for rule in applied))
-            mark = checks.doubt_failure(item, mark, NEW_RULE.format(clauses))
+        mark = job.run_check(item, partial(_grade_manifest, job, item, manifest))
         marks.append(mark._replace(is_fallback=not set(names) <= set(named)))
         if mark.share == 1:
             break
     # The reason of the last mark is reported, and the first answer is the most likely one.
     for mark in reversed(marks):
         job.record(mark)
-
-
-def _is_new_task(job: Job, item: GradedItem) -> bool:
-    """Check for a teacher's task that verifies a certificate, which no earlier release could."""
-    if item.kind != "task" or packs.is_reserved(item.id.rpartition("/")[0]):
-        return False
-    task = packs.load_item(*locate_task(item), job.seed or 0)
-    return any("certificate" in check.look.wants for check in task.checks)
 
 
 def _convert_to_yaml(text: str) -> str:

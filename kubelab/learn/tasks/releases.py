@@ -11,11 +11,7 @@ releases, and Start over clears them. Work that only looks still gets zero, and 
 that was opened before any pass. A link stores no pass, so it also goes to review if its solution
 follows a Check from another release that now fails.
 
-A manifest stores no release. If it fails, it goes to review when it has met a rule that is stricter
-than in 0.13.0: a certificate or a route's port is rejected, a Corefile is rejected for anything but
-a misspelled plugin, glibc ignores the records of a rewritten name, PostgreSQL 18 refuses its
-volume, or a provisioner refuses its claim, does not expand it, or ties an `Immediate` volume to a
-node. In your own task with a `certificate` check, such a manifest gets zero.
+A manifest stores no release, so it is marked by today's rules, and a wrong one gets zero.
 
 Some earlier work differs in other ways:
 

@@ -25,7 +25,6 @@ from kubelab.network.dns.corefile import (
     ParsedBlock,
     Parser,
     Token,
-    UnknownDirectiveError,
 )
 from kubelab.network.dns.names import DNS_PORT, parse_zones, split_zone_key
 from kubelab.network.dns.plugins import (
@@ -49,7 +48,6 @@ from kubelab.network.dns.plugins import (
     transfer,
     unsimulated,
 )
-from kubelab.sim.records import new_rules
 from kubelab.sim.records.differences import ALL_NODES, CONTENTS, Difference, compare_settings
 from kubelab.sim.tree import freeze
 
@@ -254,8 +252,5 @@ def compare(config: Config) -> list[Difference]:
 
 
 def report_rejection(error: CorefileError, path: str) -> Difference:
-    """Tell the grader that CoreDNS has rejected a Corefile, and return what the cluster records."""
-    # A misspelled plugin failed in 0.13.0 too, but that release took `lameduck` for a plugin.
-    if not isinstance(error, UnknownDirectiveError) or error.word == "lameduck":
-        new_rules.announce(new_rules.NewRule.COREFILE)
+    """Return what the cluster records when CoreDNS has rejected a Corefile."""
     return Difference(NAME, ALL_NODES, path, CONTENTS, "valid", "invalid", error=error.describe())

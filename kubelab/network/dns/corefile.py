@@ -106,14 +106,6 @@ class CorefileError(ValueError):
         return [f"kubelab: the error is in {self.location}"] if self.location else []
 
 
-class UnknownDirectiveError(CorefileError):
-    """A line begins with a word that is no plugin's name."""
-
-    def __init__(self, error: CorefileError, word: str) -> None:
-        super().__init__(str(error), error.line, error.path)
-        self.word = word
-
-
 class Token(NamedTuple):
     text: str
     line: Line
@@ -283,8 +275,7 @@ class Parser(Cursor):
 
     def _read_directive(self) -> tuple[Token, ...]:
         if self.known is not None and self.word not in self.known:
-            error = self.make_parse_error(f"Unknown directive '{self.word}'")
-            raise UnknownDirectiveError(error, self.word)
+            raise self.make_parse_error(f"Unknown directive '{self.word}'")
         first, depth = self.index, 0
         while self.advance():
             if self.word == "{":

@@ -32,7 +32,6 @@ from kubelab.network.payloads import (
     ResourceRecord,
 )
 from kubelab.sim.kernel import Component, Event
-from kubelab.sim.records import new_rules
 
 BOTH = "A+AAAA"
 PORT = 53
@@ -306,7 +305,6 @@ class Resolver(MuslResolverMixin, Component):
                     expected = record.data.lower()
                 elif record.name.lower() != expected:
                     self.note(mismatched=record.name)
-                    new_rules.announce(new_rules.NewRule.OTHER_NAME)
                     continue
                 selected.append(record)
         return tuple(selected)

@@ -20,7 +20,6 @@ from kubelab.node.runtime.filesystem.disk import ACCOUNTS_FILE, normalize_path
 from kubelab.node.runtime.filesystem.files import FileSystem, get_errno
 from kubelab.node.runtime.filesystem.refusals import Cause
 from kubelab.node.runtime.process import Process
-from kubelab.sim.records import new_rules
 
 DUMP_FILE = "dump.rdb"
 DATA_DIRECTORIES = {
@@ -253,7 +252,6 @@ def _check_old_mount(process: Process, data: str) -> None:
     is_mounted = any(one.container_path.rstrip("/") == data for one in process.files.mounts)
     if is_mounted and (_get_major_version(process) or newest) >= 18 and "PGDATA" not in process.env:
         process.files.record_refusal(Cause.OLD_DATA_DIRECTORY, data)
-        new_rules.announce(new_rules.NewRule.POSTGRES_MOUNT)
         raise StartRefused(
             "Error: in 18+, these Docker images are configured to store database data in a\n"
             '       format which is compatible with "pg_ctlcluster" (specifically, using\n'

@@ -7,11 +7,12 @@ The world keeps a record, and `watch` also collects the errors of the forks that
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
 from typing import NamedTuple
 
 from kubelab.sim.interface.notices import Notices
-from kubelab.sim.records.watchers import Watchers
 from kubelab.sim.times import SECOND
 
 # With this variable, an internal error stops the simulation, and shows its traceback.
@@ -23,8 +24,7 @@ CAUSE = "kubelab failed to simulate {subject}, which is a fault of kubelab and n
 RECENT_NS = 600 * SECOND
 MAX_ERROR_LENGTH = 200
 
-_watchers: Watchers[InternalError] = Watchers()
-watch, announce = _watchers.watch, _watchers.announce
+_watchers: ContextVar[tuple[list[InternalError], ...]] = ContextVar("watchers", default=())
 # An error is about kubelab rather than one cluster, so all clusters and forks share its notice.
 _notices = Notices()
 
@@ -54,6 +54,24 @@ class InternalError(NamedTuple):
 
 class ProgramCrashed(BaseException):
     """Raised for an internal error in strict mode. No `except Exception` can hide it."""
+
+
+@contextmanager
+def watch() -> Iterator[list[InternalError]]:
+    """Collect the errors that are announced during a block, in any cluster or fork."""
+    errors: list[InternalError] = []
+    token = _watchers.set((*_watchers.get(), errors))
+    try:
+        yield errors
+    finally:
+        _watchers.reset(token)
+
+
+def announce(errors: Iterable[InternalError]) -> None:
+    """Pass errors to the blocks that watch for them."""
+    for error in errors:
+        for watcher in _watchers.get():
+            watcher.append(error)
 
 
 def describe_exception(exception: Exception) -> str:

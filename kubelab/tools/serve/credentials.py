@@ -1,6 +1,6 @@
 """Credentials for HTTPS clients: a certificate authority and a token.
 
-Each server creates its own CA, which signs the server's certificate and any client certificates.
+Each server creates its own CA, which signs the server's certificate.
 The CA certificate and the token go into a kubeconfig that only its owner can read. Keys and tokens
 are real secrets, so they come from the operating system's random source and never enter the
 simulation, which sees only the user's identity.
@@ -8,7 +8,6 @@ simulation, which sees only the user's identity.
 ## Accepted credentials
 
 - The administrator's token in the kubeconfig.
-- Client certificates signed by the server's own certificate authority.
 - Client certificates that this cluster issued for a CertificateSigningRequest while it was being
   served. They expire by the cluster's clock. One that was signed on a simulated node with `ca.key`
   works only inside the simulation.
@@ -73,7 +72,7 @@ class CertificateAuthority:
             if key
             else ec.generate_private_key(ec.SECP256R1())
         )
-        self._name = _build_subject("kubernetes", ())
+        self._name = _build_subject("kubernetes")
         self._certificate = self._sign(self._name, self._key.public_key(), authority=True)
         self.pem = _to_pem(self._certificate)
 
@@ -95,6 +94,7 @@ class CertificateAuthority:
     def issue_server_certificate(self, host: str) -> tuple[bytes, bytes]:
         """Issue a server certificate and key for a host."""
         from cryptography import x509
+        from cryptography.hazmat.primitives.asymmetric import ec
 
         names: list[Any] = [x509.DNSName(name) for name in NAMES]
         addresses = dict.fromkeys(("127.0.0.1", "::1", host))
@@ -103,41 +103,11 @@ class CertificateAuthority:
                 names.append(x509.IPAddress(ipaddress.ip_address(address)))
             except ValueError:
                 names.append(x509.DNSName(address))
-        return self._issue(_build_subject("kube-apiserver", ()), names, client=False)
-
-    def issue_client_cert(self, user: str, groups: tuple[str, ...] = ()) -> tuple[bytes, bytes]:
-        """Issue a client certificate and key, with the user as CN and the groups as
-        organizations.
-        """
-        return self._issue(_build_subject(user, groups), [], client=True)
-
-    def has_issued(self, der: bytes) -> bool:
-        """Check whether this authority signed a certificate."""
-        from cryptography import x509
-        from cryptography.exceptions import InvalidSignature
-
-        try:
-            x509.load_der_x509_certificate(der).verify_directly_issued_by(self._certificate)
-        except (ValueError, TypeError, InvalidSignature):
-            return False
-        return True
-
-    def _issue(self, name: Any, names: list[Any], *, client: bool) -> tuple[bytes, bytes]:
-        from cryptography.hazmat.primitives.asymmetric import ec
-
         key = ec.generate_private_key(ec.SECP256R1())
-        certificate = self._sign(name, key.public_key(), names, client=client)
+        certificate = self._sign(_build_subject("kube-apiserver"), key.public_key(), names)
         return _to_pem(certificate), _key_to_pem(key)
 
-    def _sign(
-        self,
-        name: Any,
-        public: Any,
-        names: Any = (),
-        *,
-        client: bool = False,
-        authority: bool = False,
-    ) -> Any:
+    def _sign(self, name: Any, public: Any, names: Any = (), *, authority: bool = False) -> Any:
         from cryptography import x509
         from cryptography.hazmat.primitives import hashes
         from cryptography.x509.oid import ExtendedKeyUsageOID
@@ -170,19 +140,18 @@ class CertificateAuthority:
             )
         )
         if not authority:
-            purpose = ExtendedKeyUsageOID.CLIENT_AUTH if client else ExtendedKeyUsageOID.SERVER_AUTH
+            purpose = ExtendedKeyUsageOID.SERVER_AUTH
             builder = builder.add_extension(x509.ExtendedKeyUsage([purpose]), critical=False)
         if names:
             builder = builder.add_extension(x509.SubjectAlternativeName(names), critical=False)
         return builder.sign(self._key, hashes.SHA256())
 
 
-def _build_subject(user: str, groups: tuple[str, ...]) -> Any:
+def _build_subject(name: str) -> Any:
     from cryptography import x509
     from cryptography.x509.oid import NameOID
 
-    organizations = [x509.NameAttribute(NameOID.ORGANIZATION_NAME, group) for group in groups]
-    return x509.Name([*organizations, x509.NameAttribute(NameOID.COMMON_NAME, user)])
+    return x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)])
 
 
 def _key_to_pem(key: Any) -> bytes:

@@ -145,9 +145,7 @@ class Server:
             self.trust.load_verify_locations(cadata=authority)
 
     def is_trusted(self, certificate: bytes) -> bool:
-        """Check whether a client certificate in DER comes from this server or its cluster."""
-        if self.authority is not None and self.authority.has_issued(certificate):
-            return True
+        """Check whether a client certificate in DER comes from the served cluster."""
         now = to_datetime(self.cluster.world.now)
         return credentials.is_issued_by_cluster(certificate, self._secret, now)
 
@@ -183,11 +181,10 @@ class Server:
         return f"<Kubernetes API: {self.url}>"
 
     def _create_ssl_context(self, host: str) -> ssl.SSLContext | None:
-        """Build the TLS context, which accepts optional client certificates from the same CA."""
+        """Build the TLS context, which accepts optional client certificates."""
         if self.authority is None:
             return None
         context = self.authority.create_server_context(host)
-        context.load_verify_locations(cadata=self.authority.pem.decode())
         context.verify_mode = ssl.CERT_OPTIONAL
         # The cluster's clock is not the real one, so `is_trusted` checks the validity period.
         context.verify_flags |= X509_V_FLAG_NO_CHECK_TIME

@@ -1,4 +1,4 @@
-"""Work that passed with a volume which PostgreSQL 18 refuses goes to review."""
+"""The marks for work with a volume that PostgreSQL 18 refuses."""
 
 import json
 
@@ -41,15 +41,14 @@ def folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
-def test_only_a_manifest_with_the_old_mount_goes_to_review(tmp_path):
+def test_a_manifest_with_the_old_mount_gets_zero(tmp_path):
     files = {
         "Ada.yaml": make_pod(OLD),
         "Bob.yaml": make_pod("/var/lib/postgresql"),
         "Eve.yaml": make_pod("/var/lib/postgresql", "PASSWORD"),
     }
     rows = grade(tmp_path, "week/db.yaml", files)
-    assert [rows[name]["week/db"] for name in ("Ada", "Bob", "Eve")] == [REVIEW, "1", "0"]
-    assert "PostgreSQL 18" in (tmp_path / "out/overview.html").read_text()
+    assert [rows[name]["week/db"] for name in ("Ada", "Bob", "Eve")] == ["0", "1", "0"]
 
 
 def test_an_attempt_of_the_last_release_goes_to_review(tmp_path):

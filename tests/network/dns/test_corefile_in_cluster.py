@@ -4,11 +4,8 @@ from __future__ import annotations
 
 import json
 
-import pytest
-
 from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.cluster import Cluster
-from kubelab.sim.records import new_rules
 from tests.network.dns.zoo import CLIENT, zoo
 
 MERGE = {"Content-Type": "application/merge-patch+json"}
@@ -43,21 +40,6 @@ def test_pods_disabled_removes_pod_records() -> None:
     assert cluster.dns.resolve(name, "A", CLIENT).rcode == "NOERROR"
     with_corefile(cluster, ("pods insecure", "pods disabled"))
     assert cluster.dns.resolve(name, "A", CLIENT).rcode == "NXDOMAIN"
-
-
-@pytest.mark.parametrize(
-    ("line", "rules"),
-    [
-        ("cache 0", {new_rules.NewRule.COREFILE}),
-        ("lameduck 5s", {new_rules.NewRule.COREFILE}),
-        ("rewrit name a b", set()),
-        ("log", set()),
-    ],
-)
-def test_the_grader_learns_of_a_rejection_unless_a_plugin_is_misspelled(line, rules):
-    with new_rules.watch() as applied:
-        with_corefile(zoo(), ("ready\n", f"ready\n    {line}\n"))
-    assert set(applied) == rules
 
 
 def test_invalid_corefile_crashes_coredns() -> None:

@@ -20,6 +20,7 @@ from kubelab.tools.kubeconfig import loader
 from kubelab.tools.kubeconfig.loader import ConfigError
 from kubelab.tools.kubectl import remote
 from kubelab.tools.serve.credentials import CertificateAuthority
+from tests.tools.serve.test_user_certificates import create_credentials
 
 pytestmark = [pytest.mark.slow, pytest.mark.native]
 REVIEW = {"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"}
@@ -189,9 +190,9 @@ def test_exec_plugin_gets_cluster_info_and_its_token_is_cached(server, tmp_path,
 
 def test_exec_plugin_can_provide_a_client_certificate(server, tmp_path):
     names = ("clientCertificateData", "clientKeyData")
-    pair = server.authority.issue_client_cert("jane", ("system:masters",))
+    pair = create_credentials(server.cluster, tmp_path)
     status = {name: part.decode() for name, part in zip(names, pair, strict=True)}
-    assert who(config(tmp_path, trusted(server), plugin(tmp_path, status))) == "jane"
+    assert who(config(tmp_path, trusted(server), plugin(tmp_path, status))) == "mia"
 
 
 @pytest.mark.parametrize(

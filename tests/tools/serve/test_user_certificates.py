@@ -51,8 +51,8 @@ def log_in(server, folder, certificate):
         return error.code
 
 
-def test_a_certificate_logs_in_only_if_the_served_cluster_issued_it(tmp_path):
-    c, request = Cluster(nodes=0), create_request(tmp_path)
+def issue_certificate(c, request):
+    """Have a cluster sign a request, and return the certificate, which lasts ten minutes."""
     spec = {
         "request": base64.b64encode(request).decode(),
         "signerName": "kubernetes.io/kube-apiserver-client",
@@ -60,11 +60,21 @@ def test_a_certificate_logs_in_only_if_the_served_cluster_issued_it(tmp_path):
         "expirationSeconds": 600,
     }
     head = {"apiVersion": "certificates.k8s.io/v1", "kind": "CertificateSigningRequest"}
+    c.apply({**head, "metadata": {"name": "mia"}, "spec": spec})
+    c.kubectl("certificate approve mia")
+    c.run(2)
+    return base64.b64decode(c.get("csr", "mia")["status"]["certificate"])
+
+
+def create_credentials(c, folder):
+    """Return a certificate and a key with which the user mia logs in to a served cluster."""
+    return issue_certificate(c, create_request(folder)), (folder / "key").read_bytes()
+
+
+def test_a_certificate_logs_in_only_if_the_served_cluster_issued_it(tmp_path):
+    c, request = Cluster(nodes=0), create_request(tmp_path)
     with c.serve(speed=0, kubeconfig=str(tmp_path / "config")) as server:
-        c.apply({**head, "metadata": {"name": "mia"}, "spec": spec})
-        c.kubectl("certificate approve mia")
-        c.run(2)
-        issued = base64.b64decode(c.get("csr", "mia")["status"]["certificate"])
+        issued = issue_certificate(c, request)
         user = log_in(server, tmp_path, issued)
         assert (user["username"], user["groups"][0]) == ("mia", "pupils")
         # Another cluster with the same seed has the same CA key.

@@ -21,7 +21,6 @@ from kubelab.api.objects import EMPTY, Obj, annotations_of, get, key_of, name_of
 from kubelab.api.rest import Response
 from kubelab.control_plane.controllers.util import conditions
 from kubelab.control_plane.controllers.util.pods import is_terminating
-from kubelab.sim.records import new_rules
 
 EXTERNAL_EXPANDING_MESSAGE = "waiting for an external controller to expand this PVC"
 
@@ -63,8 +62,6 @@ class VolumeExpandController(Controller):
         self.note(desired=requested, current=get(claim, "status", "capacity", "storage"), act="—")
         provisioner = annotations_of(volume).get(rules.PROVISIONED_BY, "")
         if provisioner not in self.resizers:
-            if provisioner in PROVISIONERS:
-                new_rules.announce(new_rules.NewRule.NO_EXPANSION)
             self.recorder.event(claim, "Normal", "ExternalExpanding", EXTERNAL_EXPANDING_MESSAGE)
             return
         if rules.get_capacity_bytes(volume) < rules.get_requested_bytes(claim):

@@ -25,7 +25,6 @@ from kubelab.api.helpers.volumes import SELECTED_NODE, is_topology_allowed
 from kubelab.api.objects import Obj, annotations_of, get, labels_of, name_of
 from kubelab.control_plane.controllers.util.template_hash import fnv32
 from kubelab.sim.interface.plurals import get_natural_sort_key
-from kubelab.sim.records import new_rules
 
 
 class ProvisioningError(Exception):
@@ -62,7 +61,6 @@ def place_volume(claim: Obj, storage_class: Obj, nodes: Iterable[Obj]) -> Place 
     allowed = [one for one in nodes if is_topology_allowed(storage_class, labels_of(one))]
     if provisioner.home is Home.ZONE:
         return Place(ZONE_LABEL, _choose_zone(claim, storage_class, allowed))
-    new_rules.announce(new_rules.NewRule.PINNED_VOLUME)
     return _locate_node(provisioner, _choose_node(claim, allowed))
 
 

@@ -16,7 +16,7 @@ from typing import Any
 from kubelab.api.client.controller import Controller
 from kubelab.api.client.events import EventRecorder
 from kubelab.api.helpers import volumes as rules
-from kubelab.api.helpers.provisioners import DISK, PROVISIONERS, Home
+from kubelab.api.helpers.provisioners import PROVISIONERS, Home
 from kubelab.api.objects import (
     NOTHING,
     Obj,
@@ -35,7 +35,6 @@ from kubelab.control_plane.controllers.volume.placement import (
     ProvisioningError,
     place_volume,
 )
-from kubelab.sim.records import new_rules
 from kubelab.sim.records.reasons import Subject
 
 DIRECTORY = "/var/lib/kubelab/volumes"
@@ -143,8 +142,6 @@ class ProvisionerController(Controller):
             error=error.message,
             advice=error.advice,
         )
-        if provisioner != DISK:
-            new_rules.announce(new_rules.NewRule.REFUSED_CLAIM)
         self.refused[self.key] = None
         self.enqueue_after(self.key, RETRY_SECONDS, background=True)
 

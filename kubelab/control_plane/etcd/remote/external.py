@@ -17,7 +17,6 @@ Upstream: go.etcd.io/etcd/client/v3, as used by kube-apiserver.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from functools import cache
 from typing import Any, NamedTuple
 
 from kubelab.control_plane.etcd import records
@@ -337,9 +336,3 @@ def create_mirror(found: KeyspaceSnapshot) -> Store:
     )
     store.cluster_id, store.member_id = found.header.cluster_id, found.header.member_id
     return store
-
-
-@cache
-def get_shared_connection(address: str) -> Connection:
-    """Return the shared connection to a server."""
-    return Connection(address)

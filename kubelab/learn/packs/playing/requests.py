@@ -16,7 +16,6 @@ from kubelab.learn.packs.items import CheckSpec
 from kubelab.learn.packs.playing.observations import format_namespace
 from kubelab.network.addresses import is_address
 from kubelab.network.podclient import OUTSIDE, CurlOptions
-from kubelab.sim.records import new_rules
 
 
 class UnusableSecretError(Exception):
@@ -48,11 +47,9 @@ def format_command(spec: CheckSpec, sender: str) -> str:
 
 
 def _read_certificate(cluster: Cluster, key: str) -> str:
-    from kubelab.addons.ingress.certificates import INVALID, load_secret
+    from kubelab.addons.ingress.certificates import load_secret
 
     choice = load_secret("", key, find_object(cluster.moment(), "Secret", key))
-    if choice.fault == INVALID:
-        new_rules.announce(new_rules.NewRule.CERTIFICATE)
     if choice.fault:
         raise UnusableSecretError(explain_choice(Problems(cluster), Obj(choice._asdict()), ""))
     return choice.chain

@@ -1,4 +1,4 @@
-"""A manifest that fails on a rule for volumes or certificates that 0.13.0 lacked goes to review."""
+"""A manifest is marked by today's rules, whereas an earlier release's attempt goes to review."""
 
 import base64
 import json
@@ -51,8 +51,7 @@ def test_a_volume(tmp_path, monkeypatch):
         Eve=[storage_class(LOCAL_PATH, LATE), database()],
         Joe=[storage_class(LOCAL_PATH, LATE), database(2)],
     )
-    assert marks == [REVIEW, REVIEW, "1", "0"]
-    assert "a provisioner refuses a claim" in (tmp_path / "out/overview.html").read_text()
+    assert marks == ["0", "0", "1", "0"]
 
 
 @cache
@@ -91,7 +90,7 @@ def test_the_built_in_task_on_https(tmp_path, monkeypatch):
         Bob=[build_secret("certificate", create_pair()), ingress],
         Joe=[build_ingress("certificat", "shop", hosts)],
     )
-    assert marks == [REVIEW, REVIEW, "0"]
+    assert marks == ["0", "0", "0"]
 
 
 @pytest.mark.sweep
@@ -100,11 +99,11 @@ def test_a_listener_with_a_placeholder_for_its_certificate(tmp_path, monkeypatch
     task = TASK.format("nginx-gateway", "gateway edge", ".status.addresses[0].type", "IPAddress")
     answers = {"Ada": [build_secret("tls", "xy"), gateway], "Joe": [gateway]}
     answers["Eve"] = [build_secret("tls", create_pair()), gateway]
-    assert grade_manifests(tmp_path, monkeypatch, task, **answers) == [REVIEW, "0", "1"]
+    assert grade_manifests(tmp_path, monkeypatch, task, **answers) == ["0", "0", "1"]
 
 
 @pytest.mark.sweep
-def test_a_task_that_verifies_the_certificate_has_no_earlier_work(tmp_path, monkeypatch):
+def test_a_task_that_verifies_the_certificate(tmp_path, monkeypatch):
     ingress = build_ingress("shop-tls", "api", ["shop.example.com"])
     answer = [build_secret("shop-tls", create_pair()), ingress]
     assert grade_manifests(tmp_path, monkeypatch, HTTPS_TASK, Ada=answer) == ["0"]

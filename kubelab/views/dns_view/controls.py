@@ -45,6 +45,7 @@ from kubelab.views.core.controls.pod_edits import (
     format_kubectl,
     format_patch,
 )
+from kubelab.views.core.controls.rehearsal import rehearse
 from kubelab.views.core.drawing.fonts import measure_text
 from kubelab.views.core.drawing.workload_colors import get_workload_colors
 from kubelab.views.core.view import View
@@ -439,19 +440,21 @@ class DnsControls:
         self._preview([])
 
     def _preview(self, commands: list[str], **changes: str) -> None:
-        """Repeat the lookup on a fork, after the draft's commands and these."""
+        """Repeat the lookup on a fork, once the draft's commands and these have taken effect."""
         draft = {**self.draft, "commands": [*self.draft.get("commands", ()), *commands]}
         query = self.query | changes
         edits = self._list_draft_commands(draft, self.clients.get(query["pod"], self.pod))
         storing = self._list_corefile_commands()
         draft["line"] = " && ".join(map(abbreviate, [*edits, *storing]))
         draft["restarts"] = corefile_editor.RESTART in storing
-        twin = self.view.preview([*draft["commands"], *storing], 0, **query, draft=draft)
+        if commands := [*draft["commands"], *storing]:
+            fork = rehearse(self.view.cluster, commands).fork
+            query["pod"] = _find_successor(fork, query["pod"])
+            twin = self.view.show_preview(fork, commands, **query, draft=draft)
+        else:
+            # The resolver takes ndots as an argument, so that the slider needs no new pod.
+            twin = self.view.preview(**query, draft=draft)
         cluster = twin.cluster
-        if storing:
-            corefile_editor.await_reload(cluster)
-        if draft["commands"]:
-            twin.change(pod=_find_successor(cluster, query["pod"]))
         cluster.await_answer(start_lookup(cluster, twin.options))
         twin.player.go_to_present()
 
@@ -476,10 +479,7 @@ class DnsControls:
             return [*commands, *self._list_corefile_commands()]
         if find_workload(self.pod):
             # Only a rehearsal can tell the name of the pod that a rollout creates.
-            twin = self.view.cluster.fork()
-            for command in commands:
-                twin.terminal(command, pause=0)
-            pod = _find_successor(twin, pod)
+            pod = _find_successor(rehearse(self.view.cluster, commands).fork, pod)
         elif controller_of(self.pod):
             raise Misuse(RESTORED)
         return [*commands, *self._look_up(pod=pod)]

@@ -1,4 +1,4 @@
-"""Edit the Corefile from the DNS view: check its text, try it in a fork, and store it."""
+"""Edit the Corefile from the DNS view: check its text, and store it."""
 
 from __future__ import annotations
 
@@ -7,12 +7,10 @@ from collections.abc import Callable
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, thaw
-from kubelab.explain.lookahead import MAX_RELOAD_NS
 from kubelab.explain.records.corefile import (
     COREFILE,
     can_reload,
     find_corefile_error,
-    list_outdated_servers,
     list_running_servers,
 )
 from kubelab.explain.records.holds import find_subject
@@ -24,8 +22,6 @@ from kubelab.views.core.inspection.facts import format_yaml
 
 FILE = "Corefile"
 MAX_LENGTH = 100_000
-# A preview runs on for this long after CoreDNS has loaded the file, in which a loop is detected.
-POLL_SECONDS = 5
 RESTART = format_kubectl("kube-system", "rollout", "restart", "deployment", "coredns")
 KEPT_METADATA = ("name", "namespace", "labels", "annotations")
 
@@ -78,14 +74,6 @@ def list_commands(cluster: ClusterLike, text: str) -> list[str]:
 def needs_restart(cluster: ClusterLike) -> bool:
     servers = list_running_servers(cluster)
     return not (servers and all(map(can_reload, servers)))
-
-
-def await_reload(fork: ClusterLike) -> None:
-    """Run a fork until CoreDNS has loaded the stored Corefile, or should have."""
-    deadline_ns = fork.world.now + MAX_RELOAD_NS
-    while list_outdated_servers(fork) and fork.world.now < deadline_ns:
-        fork.run(POLL_SECONDS)
-    fork.run(POLL_SECONDS)
 
 
 def _get_config_map(cluster: ClusterLike) -> Obj:

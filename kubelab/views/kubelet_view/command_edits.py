@@ -35,11 +35,10 @@ TEMPLATE_KINDS = (*ROLLING_KINDS, "ReplicaSet", "ReplicationController")
 
 
 class Change(NamedTuple):
-    """How to apply edits: the commands, or else why there are none. `owner` has the template."""
+    """The commands that apply edits, and whether they change an owner's template."""
 
     commands: list[str]
-    owner: Obj | None = None
-    obstacle: str = ""
+    has_owner: bool = False
 
 
 def format_field(words: Sequence[str]) -> str:
@@ -84,19 +83,10 @@ def plan_change(store: SnapshotLike, pod: Obj, container: str, edits: Edits) -> 
         return Change([build_patch_pipeline("pod", pod, {"spec": spec})])
     kind, name = find_workload(pod) or (reference["kind"], reference["name"])
     if kind == "Node":
-        # Not even a preview is possible, because the API server has only a mirror of the pod.
         raise Misuse(f"a static pod comes from a file on its node; edit that file on {name}")
-    if kind == "Job":
-        return Change([], obstacle="a Job's pod template cannot be changed")
-    if kind not in TEMPLATE_KINDS:
-        return Change([], obstacle=f"the {kind} {name} decides what the pod runs")
-    owner = find_object(store, kind, f"{namespace}/{name}")
-    if owner is None:
-        return Change([], obstacle=f"the {kind} {name} no longer exists")
-    if not find_field(owner["spec"]["template"]["spec"], container):
-        return Change([], obstacle=f"the template of the {kind} {name} has no such container")
-    if obstacle := _find_obstacle(kind, owner, pod):
-        return Change([], owner, obstacle)
+    owner = find_object(store, kind, f"{namespace}/{name}") if kind in TEMPLATE_KINDS else None
+    if obstacle := _find_obstacle(kind, name, owner, pod, container):
+        raise Misuse(f"this change cannot be applied, because {obstacle}")
     patch = format_patch({"spec": {"template": {"spec": spec}}})
     commands = [format_kubectl(namespace, "patch", kind.lower(), name, "-p", patch)]
     is_rolling = (
@@ -105,14 +95,22 @@ def plan_change(store: SnapshotLike, pod: Obj, container: str, edits: Edits) -> 
     # A StatefulSet waits for a broken pod to become Ready before it replaces it.
     if not is_rolling or (kind == "StatefulSet" and not is_ready(pod)):
         commands.append(format_kubectl(namespace, "delete", "pod", name_of(pod), "--wait=false"))
-    return Change(commands, owner)
+    return Change(commands, has_owner=True)
 
 
-def _find_obstacle(kind: str, owner: Obj, pod: Obj) -> str:
+def _find_obstacle(kind: str, name: str, owner: Obj | None, pod: Obj, container: str) -> str:
+    if kind == "Job":
+        return "a Job's pod template is immutable"
+    if kind not in TEMPLATE_KINDS:
+        return f"the {kind} {name} decides what the pod runs"
+    if owner is None:
+        return f"the {kind} {name} no longer exists"
+    if not find_field(owner["spec"]["template"]["spec"], container):
+        return f"the template of the {kind} {name} has no such container"
     if owner["spec"].get("paused"):
-        return f"the {kind} {name_of(owner)} is paused"
+        return f"the {kind} {name} is paused"
     partition = get(owner, "spec", "updateStrategy", "rollingUpdate", "partition", default=0)
     ordinal = name_of(pod).rpartition("-")[2]
     if ordinal.isdecimal() and int(ordinal) < partition:
-        return f"the partition of the {kind} {name_of(owner)} keeps this pod as it is"
+        return f"the partition of the {kind} {name} keeps this pod as it is"
     return ""

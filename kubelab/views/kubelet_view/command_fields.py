@@ -13,6 +13,7 @@ from kubelab.sim.records.passages import HIDDEN
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls.control import Control
 from kubelab.views.core.controls.dispatch import is_exercise, show_action
+from kubelab.views.core.controls.rehearsal import rehearse
 from kubelab.views.core.drawing.picture import STACK_BELOW
 from kubelab.views.kubelet_view.command_edits import (
     find_field,
@@ -20,7 +21,7 @@ from kubelab.views.kubelet_view.command_edits import (
     parse_field,
     plan_change,
 )
-from kubelab.views.kubelet_view.preview import Draft, run_preview
+from kubelab.views.kubelet_view.preview import Draft, choose_pod
 from kubelab.views.kubelet_view.strip import FIELDS_HEIGHT, measure_fields
 
 if TYPE_CHECKING:
@@ -71,7 +72,7 @@ def list_controls(view: View, data: dict[str, Any]) -> list[Control]:
             )
         )
     draft: Draft | None = data.get("draft")
-    if not (draft and draft["commands"]):
+    if not draft:
         return controls
     then = partial(_show_result, has_owner=draft["has_owner"])
     run, at = draft["commands"], ("choice", -1, 0)
@@ -90,20 +91,23 @@ def _preview(data: dict[str, Any], name: str, view: View, text: str) -> None:
             "replace it with a variable, such as $(PASSWORD)"
         )
     draft: Draft | None = data.get("draft")
-    key, store = data["pod"], cluster.at(event=len(cluster.trace))
+    key, store = (draft or data)["pod"], cluster.at(event=len(cluster.trace))
     pod = find_object(store, "Pod", key)
     if pod is None or not find_field(pod["spec"], container):
         raise Misuse(f"pod {key} no longer exists; press End, and edit the pod that is shown then")
     edits = {**(draft["edits"] if draft else {}), name: words}
-    change, fork = plan_change(store, pod, container, edits), cluster.fork()
-    run_preview(fork, pod, change.owner, container, edits)
+    change = plan_change(store, pod, container, edits)
+    rehearsal = rehearse(cluster, change.commands)
     draft = Draft(
+        pod=key,
         edits=edits,
+        fields={**data["fields"], name: format_field(words)},
         commands=change.commands,
-        has_owner=change.owner is not None,
-        obstacle=change.obstacle,
+        has_owner=change.has_owner,
+        ending=rehearsal.describe_ending(),
     )
-    view.show_preview(fork, change.commands, pod=key, container=container, calls=False, draft=draft)
+    options = {"pod": choose_pod(rehearsal, key), "container": container, "calls": False}
+    view.show_preview(rehearsal.fork, change.commands, **options, draft=draft)
 
 
 def _show_result(view: View, start: int, *, has_owner: bool) -> None:

@@ -102,8 +102,8 @@ def kubelet(
     its processes, with their ports on the pod's edge, and an arrow shows a start, a probe, a hook
     or a signal. The top bar has the API server's status, which can be out of date.
 
-    Edit `command` or `args`, and press Enter to preview 40 simulated seconds of that pod. Apply
-    changes its owner, or replaces a pod that has none.
+    Edit `command` or `args`, and press Enter to preview how the story of that change would end.
+    Apply changes the pod's owner, or replaces a pod that has none.
 
     Args:
         cluster: The cluster.
@@ -310,7 +310,7 @@ def _describe_life(
     data["container"] = choose_container(life["interior"], data["contact"], chosen)
     data["fields"] = command_fields.describe_fields(cluster, obj, data["container"], mask)
     if draft := options.get("draft"):
-        data |= {"draft": draft, "explains": True}
+        data |= {"draft": draft, "fields": draft["fields"], "explains": True}
     moving = [message["event"] for (message,) in data["sends"]]
     if data["contact"] and data["contact"]["travels"]:
         moving.append(data["contact"]["event"])

@@ -26,6 +26,7 @@ from kubelab.views.scheduler_view import draft, rules
 from kubelab.views.scheduler_view.bars import Frame
 from kubelab.views.scheduler_view.chapters import show_pod
 from kubelab.views.scheduler_view.drawing import MENU_WIDTH, locate_control
+from kubelab.views.scheduler_view.needs import list_fix_commands
 from kubelab.views.scheduler_view.nodes import Scene
 from kubelab.views.scheduler_view.preview import MAX_REPLICAS, load_decision
 from kubelab.views.scheduler_view.record import is_decision
@@ -400,7 +401,8 @@ def _build_actions(data: Frame) -> list[Control]:
         ]
     again = Control("again", "Decide again", title="Where would it go now?", apply=decide_again)
     if data["fix"] and data["fix"]["command"]:
-        return [button("fix", "Make this change", run=[data["fix"]["command"], "settle"]), again]
+        commands = list_fix_commands(data["fix"]["command"])
+        return [button("fix", "Make this change", run=commands), again]
     return [replace(again, style="link", at=corner) if data["changed_nodes"] else again]
 
 

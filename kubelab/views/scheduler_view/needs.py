@@ -19,16 +19,23 @@ from kubelab.control_plane.scheduler.whatif.closest_miss import (
 from kubelab.explain.past import find_object
 from kubelab.sim.interface.plurals import get_natural_sort_key, join_names
 from kubelab.sim.kernel import Event
+from kubelab.views.core.controls.control import Refused
 from kubelab.views.core.controls.pod_edits import find_workload
+from kubelab.views.core.controls.rehearsal import Rehearsal, rehearse, run_to_end
 from kubelab.views.scheduler_view.queue import find_obstacle
 from kubelab.views.scheduler_view.record import find_attempt
-from kubelab.views.scheduler_view.replicas import is_active
-from kubelab.views.scheduler_view.rollout import find_strategy_change, has_starting_replicas
+from kubelab.views.scheduler_view.replicas import is_active, is_old_revision
+from kubelab.views.scheduler_view.rollout import (
+    has_starting_replicas,
+    list_app_pods,
+    list_strategy_changes,
+)
 
 MAX_CLOSEST_NODES = 3
 # In a larger cluster, the search for the smallest change would make a step too slow.
 MAX_SEARCHED_NODES = 200
-START_SECONDS = 15
+# The same goes for the rehearsal of a change to an app with more pods.
+MAX_REHEARSED_PODS = 20
 RESOURCES_PLUGIN = "NodeResourcesFit"
 
 
@@ -67,20 +74,70 @@ def find_smallest_change(
         return None
     source = _advance_to_change(cluster, decision, pod, until)
     try:
-        if is_behind_old_pod and (fix := find_strategy_change(source, pod)):
-            return fix
-        remedies = source.scheduler.remedies(detail["pod"])
+        fix = _find_strategy_change(source, pod) if is_behind_old_pod else None
+        return fix or _find_remedy(source, pod)
     except (ApiError, TimeoutError, ConnectionError):
         return None
-    if not remedies:
+
+
+def list_fix_commands(command: str) -> list[str]:
+    """Return what the button that makes a change runs."""
+    return [command, "settle"]
+
+
+def _find_strategy_change(cluster: ClusterLike, pod: Obj) -> dict[str, str] | None:
+    """Return a strategy that removes old pods first, if the rollout ends with it."""
+    if len(list_app_pods(cluster, pod)) > MAX_REHEARSED_PODS:
         return None
-    best = remedies[0]
-    who = "The recreated pod" if best.recreates_pod else "The pod"
-    where = f" {who} then fits." if best.recreates_pod else ""
-    if best.nodes and not best.is_preempting:
-        place = "there" if best.has_choice_of_nodes else f"on {join_names(list(best.nodes))}"
-        where = f" {who} then fits {place}."
-    return {"text": f"Smallest change: {best.words}.{where}", "command": best.command}
+    for words, command in list_strategy_changes(cluster, pod):
+        rehearsal = _rehearse_fix(cluster, command)
+        pods = _list_active_pods(rehearsal.fork, pod) if rehearsal else []
+        is_rolled_out = pods and not any(is_old_revision(one, pod) for one in pods)
+        if rehearsal and is_rolled_out and _have_nodes(pods):
+            advice = f"Usual fix: {words}, so that old pods stop first."
+            return {"text": " ".join([advice, *rehearsal.list_losses()[:1]]), "command": command}
+    return None
+
+
+def _find_remedy(cluster: ClusterLike, pod: Obj) -> dict[str, str] | None:
+    """Return the cheapest remedy after which the app's pods get nodes, and what it would undo."""
+    is_small = len(list_app_pods(cluster, pod)) <= MAX_REHEARSED_PODS
+    for remedy in cluster.scheduler.remedies(key_of(pod)):
+        losses: list[str] = []
+        # No command adds or repairs a machine, so such a remedy has no button.
+        if is_small and remedy.command:
+            rehearsal = _rehearse_fix(cluster, remedy.command)
+            if rehearsal is None:
+                continue
+            if not (remedy.is_partial or _have_nodes(_list_active_pods(rehearsal.fork, pod))):
+                continue
+            # The words of a remedy that preempts already name what is lost.
+            losses = [] if remedy.is_preempting else rehearsal.list_losses()
+        who = "The recreated pod" if remedy.recreates_pod else "The pod"
+        result = f"{who} then fits." if remedy.recreates_pod else ""
+        if losses:
+            result = losses[0]
+        elif remedy.nodes and not remedy.is_preempting:
+            nodes = f"on {join_names(list(remedy.nodes))}"
+            result = f"{who} then fits {'there' if remedy.has_choice_of_nodes else nodes}."
+        text = f"Smallest change: {remedy.words}. {result}".strip()
+        return {"text": text, "command": remedy.command}
+    return None
+
+
+def _rehearse_fix(cluster: ClusterLike, command: str) -> Rehearsal | None:
+    try:
+        return rehearse(cluster, list_fix_commands(command))
+    except Refused:
+        return None
+
+
+def _list_active_pods(cluster: ClusterLike, pod: Obj) -> list[Obj]:
+    return list(filter(is_active, list_app_pods(cluster, pod)))
+
+
+def _have_nodes(pods: list[Obj]) -> bool:
+    return all(one["spec"].get("nodeName") for one in pods)
 
 
 def _advance_to_change(cluster: ClusterLike, decision: Event, pod: Obj, until: int) -> ClusterLike:
@@ -97,7 +154,7 @@ def _advance_to_change(cluster: ClusterLike, decision: Event, pod: Obj, until: i
     source = cluster if event == len(cluster.trace) else cluster.fork(event)
     if is_deployment and has_starting_replicas(source, pod):
         source = source.fork() if source is cluster else source
-        source.run(START_SECONDS)
+        run_to_end(source)
     return source
 
 

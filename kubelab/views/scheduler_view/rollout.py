@@ -29,8 +29,6 @@ from kubelab.views.scheduler_view.replicas import get_owner, is_active, is_old_r
 
 # In a Deployment with more replicas than this, several pods become Ready in each round.
 MAX_ONE_BY_ONE = 12
-# How long a fork may take to finish a rollout with another strategy, and how often it is checked.
-ROLLOUT_SECONDS, CHECK_SECONDS = 180, 5
 OLD_POD_FIRST = {"rollingUpdate": {"maxSurge": 0, "maxUnavailable": 1}}
 STRATEGIES: dict[str, list[tuple[str, dict[str, object]]]] = {
     "Deployment": [
@@ -89,39 +87,32 @@ def find_stall(cluster: ClusterLike, event: int, moment: SnapshotLike, pod: Obj)
     return None
 
 
-def find_strategy_change(cluster: ClusterLike, pod: Obj) -> dict[str, str] | None:
-    """Return a strategy that removes old pods first, if the rollout ends with it on a fork."""
+def list_strategy_changes(cluster: ClusterLike, pod: Obj) -> list[tuple[str, str]]:
+    """Return the words and the command of each strategy that removes old pods first."""
     kind, name = find_workload(pod) or (get(controller_of(pod), "kind"), name_app(pod))
-    pods = _list_app_pods(cluster, pod)
-    if kind not in STRATEGIES or len(pods) > MAX_ONE_BY_ONE:
-        return None
+    pods, changes = list_app_pods(cluster, pod), []
     has_one_replica = sum(is_old_revision(one, pod) for one in pods) == 1 and len(pods) == 2
     # A single replica is down either way, and Recreate says so plainly.
-    for words, patch in STRATEGIES[kind][:: -1 if has_one_replica else 1]:
+    for words, patch in STRATEGIES.get(kind, [])[:: -1 if has_one_replica else 1]:
         arguments = "patch", kind.lower(), name, "-p", format_patch({"spec": patch})
-        command, twin = format_kubectl(namespace_of(pod), *arguments), cluster.fork()
-        twin.kubectl(command.removeprefix("kubectl "))
-        for _ in range(ROLLOUT_SECONDS // CHECK_SECONDS):
-            twin.run(CHECK_SECONDS)
-            pods = _list_app_pods(twin, pod)
-            if pods and all(_has_node(one) and not is_old_revision(one, pod) for one in pods):
-                text = f"Usual fix: {words}, so that old pods stop first."
-                return {"text": text, "command": command}
-    return None
+        changes.append((words, format_kubectl(namespace_of(pod), *arguments)))
+    return changes
 
 
 def has_starting_replicas(cluster: ClusterLike, pod: Obj) -> bool:
     """Check whether another pod of a workload may be about to become Ready."""
-    others = (one for one in _list_app_pods(cluster, pod) if key_of(one) != key_of(pod))
+    others = (one for one in list_app_pods(cluster, pod) if key_of(one) != key_of(pod))
     return any(
         not is_ready(one) and get_condition(one, "PodScheduled").get("status") != "False"
         for one in others
     )
 
 
-def _list_app_pods(cluster: ClusterLike, pod: Obj) -> list[Obj]:
+def list_app_pods(cluster: ClusterLike, pod: Obj) -> list[Obj]:
+    """List the present pods of a pod's workload or, if it has none, the pod of its name."""
     pods = cluster.at(event=len(cluster.trace)).list("Pod", namespace_of(pod))
-    return [one for one in pods if get_owner(one) and name_app(one) == name_app(pod)]
+    alike = (one for one in pods if bool(get_owner(one)) == bool(get_owner(pod)))
+    return [one for one in alike if name_app(one) == name_app(pod)]
 
 
 def _has_node(pod: Obj) -> bool:

@@ -104,7 +104,7 @@ def test_a_typed_command_is_previewed_and_applied(stage, screen):
     field = stage.root.locator('input[data-input="command"]')
     field.fill("nginx")
     field.press("Enter")
-    stage.root.get_by_text("the container would end with exit code 0").first.wait_for()
+    stage.root.get_by_text("keeps exiting with code 0").first.wait_for()
     stage.wait()
     assert stage.layout_problems() == []
     stage.press("Apply")

@@ -73,9 +73,9 @@ def test_a_field_refuses_what_is_no_list_of_words(text):
 @pytest.mark.parametrize(
     ("text", "outcome"),
     [
-        ("", "run, and listen on port 80"),
-        pytest.param("nginx", "end with exit code 0, and be restarted", marks=pytest.mark.sweep),
-        pytest.param("ngnix", "fail to start", marks=pytest.mark.sweep),
+        ("", "no longer stuck"),
+        pytest.param("nginx", "code 0", marks=pytest.mark.sweep),
+        pytest.param("ngnix", "The image has no program ngnix", marks=pytest.mark.sweep),
     ],
 )
 @pytest.mark.parametrize(
@@ -91,7 +91,8 @@ def test_apply_gives_the_outcome_of_the_preview_and_undo_takes_it_back(built, ki
     cluster = page.live.view.cluster
     before, length = cluster.list("Pod"), len(cluster.trace)
     assert page.use("command", text) == "" and len(cluster.trace) == length
-    assert page.head["sentence"]["what"] == f"Preview: the container would {outcome}."
+    assert page.head["sentence"]["what"].startswith("Preview: ")
+    assert outcome in page.head["sentence"]["text"]
     assert ("files will be lost" in page.head["sentence"]["why"]) == (kind == "Pod")
     command = "replace --force" if kind == "Pod" else f"kubectl patch {kind.lower()} app"
     assert command in page.head["console"]["preview"]
@@ -122,9 +123,7 @@ def test_a_job_and_a_paused_deployment_say_why_they_cannot_be_changed(built):
     paused.ask("type", kind="feed", text="kubectl rollout pause deployment app")
     paused.live.view.change(pod=paused.live.view.cluster.list("Pod")[0]["metadata"]["name"])
     for page, reason in ((open_page(built, job), "a Job's pod template"), (paused, "is paused")):
-        assert page.use("command", "true") == ""
-        assert "exit code 0" in page.head["sentence"]["what"]
-        assert reason in page.head["sentence"]["why"] and "apply" not in list_controls(page)
+        assert reason in page.use("command", "true") and not page.head["preview"]
 
 
 @pytest.mark.slow

@@ -243,6 +243,7 @@ PHRASES = {
     r"use the priority class (\w+), .+ such as [\w-]+": lambda r, name: r.spec.update(
         priorityClassName=name
     ),
+    r"This undoes the spread of .+": lambda r: None,
     "The recreated pod": lambda r: r.c.kubectl("delete pod app"),
     r"(?:The pod)? then fits[^.]*|so that old pods (?:stop first|make room)": lambda r: None,
 }

@@ -13,15 +13,30 @@ from kubelab.api.objects import get
 from kubelab.explain.readers.transitions import PRESSURES
 from kubelab.explain.records.holds import describe_hold, find_subject, list_holds
 from kubelab.explain.records.outages import Outages
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Hold
 
 if TYPE_CHECKING:
     from kubelab.cluster.cluster import Cluster
 
 # The holds that last until a failure is noticed, or until a failed node's pods are evicted.
-DETECTION = ("heartbeat", "runtime", "next eviction", "renewal", "eviction rate", "toleration")
+DETECTION = (
+    Reason.HEARTBEAT,
+    Reason.RUNTIME,
+    Reason.NEXT_EVICTION,
+    Reason.RENEWAL,
+    Reason.EVICTION_RATE,
+    Reason.TOLERATION,
+)
 # The holds that last until the cluster has cleaned up, or has noticed a repair.
-RECOVERY = ("node deleted", "unmount", "status report", "untaint", "shutdown", "power-off")
+RECOVERY = (
+    Reason.NODE_DELETED,
+    Reason.UNMOUNT,
+    Reason.STATUS_REPORT,
+    Reason.UNTAINT,
+    Reason.SHUTDOWN,
+    Reason.POWER_OFF,
+)
 
 
 def describe_failure_waits(cluster: Cluster, *, with_recovery: bool) -> list[str]:
@@ -36,10 +51,10 @@ def describe_failure_waits(cluster: Cluster, *, with_recovery: bool) -> list[str
 
 def _is_due(cluster: Cluster, hold: Hold) -> bool:
     # A taint that the user has added is not a failure.
-    if hold.reason == "toleration" and "node.kubernetes.io/" not in str(hold.values["taints"]):
+    if hold.reason == Reason.TOLERATION and "node.kubernetes.io/" not in str(hold.values["taints"]):
         return False
     # Once the kubelet has noticed a shortage, it can go on evicting pods forever.
-    if hold.reason == "next eviction":
+    if hold.reason == Reason.NEXT_EVICTION:
         status = get(find_subject(cluster.moment(), hold.subject), "status")
         if any(is_true(status, condition) for condition in PRESSURES):
             return False

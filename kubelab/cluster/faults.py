@@ -20,6 +20,7 @@ from kubelab.sim.faults import LinkFaultInjector, LinkFaults
 from kubelab.sim.interface import arguments, notices
 from kubelab.sim.kernel import World, to_datetime
 from kubelab.sim.links import OUTSIDE, get_role
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 if TYPE_CHECKING:
@@ -266,7 +267,7 @@ class FaultInjector(LinkFaultInjector):
         self.cancel(self.leaving.pop(node, None))
         self.critical_seconds[node] = critical_seconds
         self.leaving[node] = self.hold_for(
-            grace_seconds, Subject("Node", node), "power-off", ("halt", names, node)
+            grace_seconds, Subject("Node", node), Reason.POWER_OFF, ("halt", names, node)
         )
 
 

@@ -28,6 +28,7 @@ from kubelab.node.runtime.process import ANONYMOUS, Process, Refuse
 from kubelab.sim.kernel import to_datetime
 from kubelab.sim.records.differences import compare_settings, list_notices, name_flags
 from kubelab.sim.records.logbook import format_klog
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 PROGRAM, PORT = "kube-scheduler", 10259
@@ -68,7 +69,7 @@ class PodScheduler(Scheduler):
             self._log("E", "runtime.go:226", response.message)
             # The retries go on until the user grants a role, so settling must not wait for them.
             self.world.background = True
-            self.hold(self.pod, "forbidden", slot="access", message=response.message)
+            self.hold(self.pod, Reason.FORBIDDEN, slot="access", message=response.message)
         super().response(call_id, response)
         if response.ok and all(one.synced for one in self.informers.values()):
             self.release(self.pod, "access")

@@ -19,6 +19,7 @@ from kubelab.explain.records.corefile import COREFILE, can_reload, list_outdated
 from kubelab.sim import fork
 from kubelab.sim.host.gc_pause import pause_gc
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.running import idle
 
@@ -100,6 +101,6 @@ def _summarize(cluster: ClusterLike, story: Story, reach: ActionReach, end_ns: i
         for one in story.list_waits(cluster)
         if one.until_ns > end_ns and one.hold and reach.includes(one.hold.subject)
     ]
-    timers = {one for one in waits if not one.recurs and one.reason != "program"}
+    timers = {one for one in waits if not one.recurs and one.reason != Reason.PROGRAM}
     # Requests that were sent during a brief outage may fail only after it has ended.
     return causes, traffic and (traffic.cut_off, traffic.spared, traffic.failed > 0), timers

@@ -47,6 +47,7 @@ from kubelab.explain.records.waits import MIN_WAIT_NS, Wait
 from kubelab.explain.records.writers import find_event_subject
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.records.hold_log import HoldChange
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Hold, Subject
 from kubelab.sim.running import idle
 from kubelab.sim.trace import Trace
@@ -140,7 +141,9 @@ class Story:
                     self._forget(change.before)
                 if change.after:
                     begun.append(change.after)
-                    if change.after.reason == "toleration" and not is_system(change.after.subject):
+                    if change.after.reason == Reason.TOLERATION and not is_system(
+                        change.after.subject
+                    ):
                         self._has_own_pods = True
             self.reach.read(cluster, event, begun)
             for milestone in self.reader.read(cluster, event, begun):

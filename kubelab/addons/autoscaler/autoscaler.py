@@ -46,6 +46,7 @@ from kubelab.control_plane.scheduler.whatif.changes import clone_node, is_daemon
 from kubelab.control_plane.scheduler.whatif.observer import is_marked_unschedulable
 from kubelab.control_plane.scheduler.whatif.trial import NewNode
 from kubelab.sim.kernel import SECOND, Event, RoutineTimer, parse_timestamp, round_up_to_tick
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 NAME = "cluster-autoscaler"
@@ -168,7 +169,9 @@ class ClusterAutoscaler(Scheduler):
         return names
 
     def _provision(self, name: str) -> None:
-        self.hold_for(PROVISION_SECONDS, Subject("Node", name), "provisioning", ("deliver", name))
+        self.hold_for(
+            PROVISION_SECONDS, Subject("Node", name), Reason.PROVISIONING, ("deliver", name)
+        )
 
     def deliver(self, name: str) -> None:
         """Boot a provisioned machine, which then joins the cluster."""
@@ -208,7 +211,7 @@ class ClusterAutoscaler(Scheduler):
             self.cancel(self.timer)
             seconds = (self.due_ns - self.now) / SECOND
             self.timer = self.after(seconds, "scan", background=False)
-            self.hold(Subject("", NAME), "scan", until_ns=self.due_ns, timer=self.timer)
+            self.hold(Subject("", NAME), Reason.SCAN, until_ns=self.due_ns, timer=self.timer)
 
     def scan(self) -> None:
         """Run one iteration of the main loop."""
@@ -392,7 +395,7 @@ class ClusterAutoscaler(Scheduler):
         if name in self.unneeded and group and self.get_group_size(group.name) > group.least:
             due_ns = max(self._get_removal_ns(name), self.grown_ns + AFTER_GROWTH_NS)
             until_ns = round_up_to_tick(self.due_ns, SCAN_SECONDS, due_ns)
-            self.hold(Subject("Node", name), "unneeded", until_ns=until_ns)
+            self.hold(Subject("Node", name), Reason.UNNEEDED, until_ns=until_ns)
         else:
             self.release(Subject("Node", name), "unneeded")
 

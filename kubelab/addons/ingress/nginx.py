@@ -40,6 +40,7 @@ from kubelab.network import tls
 from kubelab.network.payloads import HttpRequest, HttpResponse
 from kubelab.node.runtime.arguments import get_option
 from kubelab.sim.kernel import SECOND, RoutineTimer, World, to_datetime
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 if TYPE_CHECKING:
@@ -279,7 +280,7 @@ class IngressNginx(Proxy, Candidate):
         # Requests already work, so this has no end for later stories to count down to.
         self.hold(
             Subject("Ingress", key_of(late)),
-            "ingress status",
+            Reason.INGRESS_STATUS,
             timer=self.status_timer,
             seconds=self.status_seconds,
             addresses=self.addresses(),

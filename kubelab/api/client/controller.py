@@ -29,6 +29,7 @@ from kubelab.api.objects import Obj, get, key_of
 from kubelab.api.rest import Response
 from kubelab.sim.kernel import SECOND, RoutineTimer
 from kubelab.sim.records.metrics import Family, counter, gauge
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 from kubelab.sim.records.reasons import DECISION_KEY, Subject
 from kubelab.sim.templates import get_placeholders
 
@@ -258,7 +259,7 @@ class Controller:
         self.queue.add_after(key, seconds, background=background)
         if not self.account:
             # A user's controller does not say what it waits for.
-            self._hold_until_requeued(key, "requeue")
+            self._hold_until_requeued(key, Reason.REQUEUE)
 
     def hold(
         self,
@@ -285,7 +286,7 @@ class Controller:
         current, self.key = self.key, key
         subject, self.key = self.get_subject(), current
         until_ns, timer, _ = self.queue.delayed.get(key, (0, None, None))
-        if reason == "requeue":
+        if reason == Reason.REQUEUE:
             self.process.hold(subject, reason, until_ns=until_ns, timer=timer, controller=self.name)
         else:
             self.hold(reason, subject=subject, key=key, until_ns=until_ns, slot=self.name, **values)
@@ -296,9 +297,9 @@ class Controller:
         if has_failed:
             code, message = (response.status, response.message) if response else (0, "")
             if code in REFUSAL_CODES:
-                self._hold_until_requeued(key, "refused", code=code, message=message)
+                self._hold_until_requeued(key, Reason.REFUSED, code=code, message=message)
             elif self.queue.failures.get(key, 0) > MAX_QUIET_FAILURES:
-                self._hold_until_requeued(key, "retry", code=code, message=message)
+                self._hold_until_requeued(key, Reason.RETRY, code=code, message=message)
         for place in self._stale_holds.pop(key, ()):
             if place not in self._holds.get(key, ()):
                 self.process.release(*place)
@@ -382,7 +383,7 @@ class Controller:
 
     def report_status(self, obj: Obj, reply: str = "") -> None:
         """Write a status that only reports on other objects, whatever the sync has decided."""
-        self.update_status(obj, reply, decision=self.build_decision("report-status"))
+        self.update_status(obj, reply, decision=self.build_decision(DecisionReason.REPORT_STATUS))
 
     def patch(
         self,

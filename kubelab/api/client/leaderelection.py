@@ -23,6 +23,7 @@ from kubelab.api.rest import Response
 from kubelab.sim.kernel import SECOND, RoutineTimer, format_micro_timestamp, round_up_to_tick
 from kubelab.sim.records.logbook import format_klog
 from kubelab.sim.records.metrics import Family, gauge
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 from kubelab.sim.records.reasons import Subject
 
 LEASE, NAMESPACE = "coordination.k8s.io/v1/Lease", "kube-system"
@@ -107,7 +108,7 @@ class Candidate(Client):
         self._schedule_next_round()
         if self.now - self.renewed_ns > (RETRY_SECONDS + 1) * SECOND:
             deadline_ns = self.renewed_ns + RENEW_DEADLINE_SECONDS * SECOND
-            self._hold_lease("renewal", round_up_to_tick(self.now, RETRY_SECONDS, deadline_ns))
+            self._hold_lease(Reason.RENEWAL, round_up_to_tick(self.now, RETRY_SECONDS, deadline_ns))
         assert self.lease is not None
         self._update_lease(self.lease, self.lease["spec"])
 
@@ -235,7 +236,7 @@ class Candidate(Client):
             return
         self.leading = True
         self.note(leader=self.identity)
-        self._decide_on_lease("lead")
+        self._decide_on_lease(DecisionReason.LEAD)
         self.promote()
         self._record_event("became leader")
         self.lead()
@@ -252,7 +253,7 @@ class Candidate(Client):
 
     def _stop_leading(self) -> None:
         self.note(leader=self.identity)
-        self._decide_on_lease("stop-leading")
+        self._decide_on_lease(DecisionReason.STOP_LEADING)
         self.promote()
         self._hold_lease()
         self._record_event("stopped leading")

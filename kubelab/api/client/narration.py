@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.sim.kernel import Event
+from kubelab.sim.records.reason_names import DecisionReason
 from kubelab.sim.records.reasons import get_reason
 from kubelab.sim.templates import Table, default_sentence
 from kubelab.sim.templates import tell as from_table
@@ -123,8 +124,8 @@ def derive_values(detail: Any) -> dict[str, Any]:
         "object": f"{detail.get('kind')} {prefix}{name}" if name else None,
         "unlisted": detail.get("listed") == 0,
         "refused_watch": "message" in detail,
-        "elected": get_reason(detail) == "lead",
-        "deposed": get_reason(detail) == "stop-leading",
+        "elected": get_reason(detail) == DecisionReason.LEAD,
+        "deposed": get_reason(detail) == DecisionReason.STOP_LEADING,
         "afterward": "stands by" if detail.get("keeps_running") else "restarts",
         "timeout": detail.get("why") == "timeout",
         "request": describe_request(detail) if "path" in detail else None,

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from kubelab.sim.records.reason_names import DecisionReason
 from kubelab.sim.records.reasons import Decision
 from kubelab.sim.templates import fill_template
 
@@ -53,7 +54,7 @@ ELIGIBLE_NODES = (
     "{resource} wants a pod on each node whose labels and taints allow it, which makes "
     "{desired}, and has {current}"
 )
-REASONS = {
+REASONS: dict[str, Reason] = {
     # The user, and controllers that describe their own actions with `note(act=…)`.
     "user-action": Reason("{act}", "{act}"),
     "noted": Reason("", "reconciles {key}: {act:…}"),
@@ -61,10 +62,10 @@ REASONS = {
         "", "reconciles {key}: {act:…}", "it wants {desired} and has {current}"
     ),
     # Any controller.
-    "adopt": Reason(
+    DecisionReason.ADOPT: Reason(
         "adopt {name}", "adopts {name}", "it matches the selector of {resource} and has no owner"
     ),
-    "release": Reason(
+    DecisionReason.RELEASE: Reason(
         "release {name}", "releases {name}", "it no longer matches the selector of {resource}"
     ),
     "count-collision": Reason(
@@ -73,16 +74,16 @@ REASONS = {
         "a generated name is already taken",
     ),
     "reconcile": Reason("", "reconciles {resource}"),
-    "report-status": Reason("", "updates the status of {resource}"),
+    DecisionReason.REPORT_STATUS: Reason("", "updates the status of {resource}"),
     # Controllers that maintain a number of pods.
-    "create-pods": Reason(
+    DecisionReason.CREATE_PODS: Reason(
         "create {count}",
         "tries to create {count:pod}",
         "{resource} wants {desired} and has {current}",
         noun=PODS,
         repeated="{resource} wants {desired}, and loses pods one after another",
     ),
-    "create-refused-pods": Reason(
+    DecisionReason.CREATE_REFUSED_PODS: Reason(
         "create {count}",
         "tries again to create {count:pod}",
         "{resource} wants {desired} and has {current}",
@@ -94,7 +95,7 @@ REASONS = {
         "the previous batch succeeded",
         noun="remaining",
     ),
-    "delete-pods": Reason(
+    DecisionReason.DELETE_PODS: Reason(
         "delete {count}",
         "deletes {count:pod}",
         "{resource} wants {desired} and has {current}",
@@ -104,13 +105,13 @@ REASONS = {
         "save template as revision {number}",
         "saves the pod template of {resource} as revision {number}",
     ),
-    "create-daemon-pods": Reason(
+    DecisionReason.CREATE_DAEMON_PODS: Reason(
         "create {count}", "tries to create {count:pod}", ELIGIBLE_NODES, noun=PODS
     ),
-    "delete-daemon-pods": Reason(
+    DecisionReason.DELETE_DAEMON_PODS: Reason(
         "delete {count}", "deletes {count:pod}", ELIGIBLE_NODES, noun=PODS
     ),
-    "delete-old-daemon-pods": Reason(
+    DecisionReason.DELETE_OLD_DAEMON_PODS: Reason(
         "delete {count}",
         "deletes {count:old pod} of {resource}",
         "the pod template changed",
@@ -131,7 +132,7 @@ REASONS = {
         "", "deletes old revision {name} to stay within revisionHistoryLimit"
     ),
     # Jobs and CronJobs.
-    "create-job-pods": Reason(
+    DecisionReason.CREATE_JOB_PODS: Reason(
         "create {count}",
         "tries to create {count:pod}",
         "{resource} wants {desired} and has {current} active",
@@ -139,7 +140,7 @@ REASONS = {
         "the work that is left, up to its parallelism",
         noun=PODS,
     ),
-    "delete-job-pods": Reason(
+    DecisionReason.DELETE_JOB_PODS: Reason(
         "delete {count}",
         "deletes {count:pod}",
         "{resource} wants {desired} and has {current} active",
@@ -153,22 +154,26 @@ REASONS = {
         "backs off for another {seconds} s before creating a new pod for Job {key}",
         "the last one failed",
     ),
-    "complete-job": Reason("complete", "marks Job {key} as Complete", "{succeeded:pod} succeeded"),
-    "complete-empty-job": Reason("complete", "marks Job {key} as Complete"),
-    "fail-job": Reason("failed", "marks Job {key} as Failed", "{why:…}", ": ", "{rule}"),
+    DecisionReason.COMPLETE_JOB: Reason(
+        "complete", "marks Job {key} as Complete", "{succeeded:pod} succeeded"
+    ),
+    DecisionReason.COMPLETE_EMPTY_JOB: Reason("complete", "marks Job {key} as Complete"),
+    DecisionReason.FAIL_JOB: Reason(
+        "failed", "marks Job {key} as Failed", "{why:…}", ": ", "{rule}"
+    ),
     "ignore-job": Reason(
         "leave it to {manager}", "ignores Job {key}", "it is managed by {manager}"
     ),
     "release-job-pod": Reason(
         "", "removes its finalizer from pod {pod}", "Job {key} no longer needs to track it"
     ),
-    "start-job": Reason(
+    DecisionReason.START_JOB: Reason(
         "create {job}",
         "creates Job {job}",
         "CronJob {key} is due to run",
         detail="CronJob {key} is due to run, as it is whenever the time matches {schedule}",
     ),
-    "overlap-job": Reason(
+    DecisionReason.OVERLAP_JOB: Reason(
         "create {job}",
         "creates Job {job}",
         "CronJob {key} is due to run",
@@ -182,27 +187,29 @@ REASONS = {
         "skips a run of CronJob {key}",
         "the previous Job is still running and concurrencyPolicy is Forbid",
     ),
-    "replace-job": Reason(
+    DecisionReason.REPLACE_JOB: Reason(
         "", "deletes Job {job}", "the next run is due and concurrencyPolicy is Replace"
     ),
-    "delete-old-job": Reason("", "deletes Job {job}", "the {field} of CronJob {key} is {limit}"),
+    DecisionReason.DELETE_OLD_JOB: Reason(
+        "", "deletes Job {job}", "the {field} of CronJob {key} is {limit}"
+    ),
     "wait-for-job-ttl": Reason(
         "wait {seconds} s",
         "will delete Job {key} in {seconds} s",
         "its ttlSecondsAfterFinished expires",
         ", when ",
     ),
-    "delete-expired-job": Reason(
+    DecisionReason.DELETE_EXPIRED_JOB: Reason(
         "delete 1", "deletes Job {key}", "its ttlSecondsAfterFinished has expired"
     ),
     # StatefulSets.
-    "create-stateful-claims": Reason(
+    DecisionReason.CREATE_STATEFUL_CLAIMS: Reason(
         "create {count} claims for {pod}",
         "creates {count:PersistentVolumeClaim} for pod {pod} from the StatefulSet's "
         "volumeClaimTemplates",
         detail="each pod of a StatefulSet gets its own claims, from the volumeClaimTemplates",
     ),
-    "create-stateful-pod": Reason(
+    DecisionReason.CREATE_STATEFUL_POD: Reason(
         "create {pod}",
         "tries to create pod {pod}",
         "{resource} wants {desired:pod} and has {current}",
@@ -218,7 +225,7 @@ REASONS = {
         "deletes pod {pod}",
         "it has terminated and must be recreated under the same name",
     ),
-    "delete-surplus-stateful-pod": Reason(
+    DecisionReason.DELETE_SURPLUS_STATEFUL_POD: Reason(
         "delete {pod}", "deletes pod {pod}", "{resource} wants {desired:pod} and has {current}"
     ),
     "wait-for-claim-deletion": Reason(
@@ -247,37 +254,37 @@ REASONS = {
         "wait for {pod} to be ready", "waits for pod {pod} to become ready"
     ),
     # Deployments.
-    "create-replica-set": Reason(
+    DecisionReason.CREATE_REPLICA_SET: Reason(
         "create {name} of {size}",
         "creates ReplicaSet {name} with {size:replica}",
         "Deployment {key} has a new pod template",
     ),
-    "replace-replica-set": Reason(
+    DecisionReason.REPLACE_REPLICA_SET: Reason(
         "create {name} of {size}",
         "creates ReplicaSet {name} with {size:replica}",
         "Deployment {key} has no ReplicaSet for its pod template",
     ),
-    "scale-up-by-surge": Reason(
+    DecisionReason.SCALE_UP_BY_SURGE: Reason(
         "{name} {before} → {after}",
         "scales ReplicaSet {name} from {before} to {after}",
         "maxSurge allows up to {most:pod} in total",
     ),
-    "scale-down-unavailable": Reason(
+    DecisionReason.SCALE_DOWN_UNAVAILABLE: Reason(
         "{name} {before} → {after}",
         "scales old ReplicaSet {name} from {before} to {after}",
         "its pods are unavailable",
     ),
-    "scale-down-to-recreate": Reason(
+    DecisionReason.SCALE_DOWN_TO_RECREATE: Reason(
         "{name} {before} → {after}",
         "scales old ReplicaSet {name} from {before} to {after}",
         "the strategy is Recreate",
     ),
-    "scale-down-old": Reason(
+    DecisionReason.SCALE_DOWN_OLD: Reason(
         "{name} {before} → {after}",
         "scales old ReplicaSet {name} from {before} to {after}",
         "{available:pod} {available:is|are} available and the minimum is {least}",
     ),
-    "scale-replica-set": Reason(
+    DecisionReason.SCALE_REPLICA_SET: Reason(
         "{name} {before} → {after}",
         "scales ReplicaSet {name} from {before} to {after}",
         "Deployment {key} wants {desired:replica}",
@@ -305,14 +312,14 @@ REASONS = {
     ),
     "pause-rollout": Reason("pause", "records that the rollout of Deployment {key} is paused"),
     "resume-rollout": Reason("resume", "records that the rollout of Deployment {key} has resumed"),
-    "scale-several": Reason("{steps}", "scales several ReplicaSets at once: {steps}"),
+    DecisionReason.SCALE_SEVERAL: Reason("{steps}", "scales several ReplicaSets at once: {steps}"),
     # Endpoints and load balancers.
-    "create-empty-endpoints": Reason(
+    DecisionReason.CREATE_EMPTY_ENDPOINTS: Reason(
         "create 1",
         "creates an empty list of endpoints for Service {key}",
         "no matching pod has an IP address",
     ),
-    "create-endpoints": Reason(
+    DecisionReason.CREATE_ENDPOINTS: Reason(
         "create 1",
         "publishes the endpoints of Service {key}, which selects {desired:pod} with an IP address",
     ),
@@ -331,7 +338,7 @@ REASONS = {
         "{pods:pod|pods} {pods} {pods:is|are} Ready and {pods:matches|match} the selector "
         "{selector}",
     ),
-    "replace-endpoints": Reason(
+    DecisionReason.REPLACE_ENDPOINTS: Reason(
         "update 1", UPDATES_ENDPOINTS, "the selector {selector} matches {pods}, and no longer {old}"
     ),
     "remove-unselected-endpoints": Reason(
@@ -347,10 +354,12 @@ REASONS = {
     "remove-deleted-endpoints": Reason(
         "update 1", UPDATES_ENDPOINTS, "{pods:pod|pods} {pods} {pods:has|have} been deleted"
     ),
-    "delete-endpoints": Reason(
+    DecisionReason.DELETE_ENDPOINTS: Reason(
         "delete 1", "deletes the endpoints of Service {key}", "they are no longer needed"
     ),
-    "mirror-endpoints": Reason("{verb} 1", "mirrors Endpoints {key} to EndpointSlices"),
+    DecisionReason.MIRROR_ENDPOINTS: Reason(
+        "{verb} 1", "mirrors Endpoints {key} to EndpointSlices"
+    ),
     "request-load-balancer": Reason(
         "request a load balancer", "asks the cloud provider for a load balancer for Service {key}"
     ),
@@ -374,19 +383,19 @@ REASONS = {
         "it is no longer needed",
     ),
     # Garbage collection.
-    "delete-dependent": Reason(
+    DecisionReason.DELETE_DEPENDENT: Reason(
         "delete 1", "deletes {resource}", "its owner, {owner}, is being deleted"
     ),
-    "delete-ownerless": Reason(
+    DecisionReason.DELETE_OWNERLESS: Reason(
         "delete 1", "deletes {resource}", "its owner, {owner}, no longer exists"
     ),
-    "delete-misplaced": Reason(
+    DecisionReason.DELETE_MISPLACED: Reason(
         "delete 1",
         "deletes {resource}",
         "its owner, {owner}, is in namespace {home}, and an owner in another namespace counts as "
         "missing",
     ),
-    "delete-mismatched": Reason(
+    DecisionReason.DELETE_MISMATCHED: Reason(
         "delete 1",
         "deletes {resource}",
         "its reference to {owner} has another UID than that object, so its owner counts as missing",
@@ -397,7 +406,7 @@ REASONS = {
     "finalize-owner": Reason(
         "remove the finalizer", "removes its finalizer from {resource}", "no dependents remain"
     ),
-    "orphan-dependents": Reason(
+    DecisionReason.ORPHAN_DEPENDENTS: Reason(
         "orphan {count}",
         "orphans {count:dependent} of {resource} instead of deleting {count:it|them}",
         detail="the orphan finalizer asks it to remove the owner reference and keep the dependent",
@@ -409,20 +418,20 @@ REASONS = {
         "remove dangling references",
         "removes dangling owner references from {resource}, which still has another owner",
     ),
-    "find-garbage-pods": Reason("delete {count}", "finds {count:pod} to delete"),
-    "collect-unscheduled-pod": Reason(
+    DecisionReason.FIND_GARBAGE_PODS: Reason("delete {count}", "finds {count:pod} to delete"),
+    DecisionReason.COLLECT_UNSCHEDULED_POD: Reason(
         "delete 1", "deletes pod {key}", "it is terminating and was never scheduled"
     ),
-    "collect-pod-without-node": Reason(
+    DecisionReason.COLLECT_POD_WITHOUT_NODE: Reason(
         "delete 1", "deletes pod {key}", "its node no longer exists"
     ),
-    "collect-out-of-service-pod": Reason(
+    DecisionReason.COLLECT_OUT_OF_SERVICE_POD: Reason(
         "delete 1", "deletes pod {key}", "its node is out of service"
     ),
-    "collect-terminated-pod": Reason(
+    DecisionReason.COLLECT_TERMINATED_POD: Reason(
         "delete 1", "deletes pod {key}", "the cluster has too many terminated pods"
     ),
-    "empty-namespace": Reason(
+    DecisionReason.EMPTY_NAMESPACE: Reason(
         "delete all {kinds}",
         "deletes all {kinds:…} in namespace {key}",
         "the namespace is terminating",
@@ -439,7 +448,7 @@ REASONS = {
         "the namespace is now empty",
     ),
     # Nodes.
-    "mark-node-unknown": Reason(
+    DecisionReason.MARK_NODE_UNKNOWN: Reason(
         "set Ready to Unknown",
         "sets the Ready condition of {key} to Unknown",
         "its last heartbeat was {current}",
@@ -447,8 +456,10 @@ REASONS = {
     "mark-node-as-asked": Reason(
         "set Ready to Unknown", "sets the Ready condition of {key} to Unknown"
     ),
-    "add-taints": Reason("set taints: {taints}", "adds {taint} {added} to {key}", "{why}"),
-    "remove-taints": Reason(
+    DecisionReason.ADD_TAINTS: Reason(
+        "set taints: {taints}", "adds {taint} {added} to {key}", "{why}"
+    ),
+    DecisionReason.REMOVE_TAINTS: Reason(
         "set taints: {taints}",
         "removes {taint} {removed} from {key}",
         "the node is no longer in that state",
@@ -464,15 +475,17 @@ REASONS = {
         "its toleration for the taint {taints} expires",
         ", when ",
     ),
-    "evict-after-toleration": Reason(
+    DecisionReason.EVICT_AFTER_TOLERATION: Reason(
         "delete 1",
         "evicts pod {key}",
         "its toleration for the taint {taints} expired after {patience}",
     ),
-    "evict-intolerant-pod": Reason(
+    DecisionReason.EVICT_INTOLERANT_POD: Reason(
         "delete 1", "evicts pod {key}", "it does not tolerate the taint {taints}"
     ),
-    "evict-pod-without-node": Reason("delete 1", "evicts pod {key}", "its node no longer exists"),
+    DecisionReason.EVICT_POD_WITHOUT_NODE: Reason(
+        "delete 1", "evicts pod {key}", "its node no longer exists"
+    ),
     "cancel-eviction-untainted": Reason(
         "cancel", "cancels the eviction of pod {key}", "its node is no longer tainted"
     ),
@@ -495,18 +508,18 @@ REASONS = {
         "the cluster has {count:node}",
     ),
     # Autoscaling, disruption budgets and quotas.
-    "autoscale-stabilized": Reason(
+    DecisionReason.AUTOSCALE_STABILIZED: Reason(
         "resize to {size}",
         "scales the target of HPA {key} from {current} to {desired}",
         "the highest recommendation in its stabilization window is {steadied}",
     ),
-    "autoscale-down": Reason(
+    DecisionReason.AUTOSCALE_DOWN: Reason(
         "resize to {size}",
         "scales the target of HPA {key} from {current} to {desired}",
         "all metrics are below target",
         detail="{rule}",
     ),
-    "autoscale": Reason(
+    DecisionReason.AUTOSCALE: Reason(
         "resize to {size}",
         "scales the target of HPA {key} from {current} to {desired}",
         "{why:…}",
@@ -522,7 +535,7 @@ REASONS = {
         "the autoscaler reports: {message:…}",
     ),
     "reject-selector": Reason("nothing", "does not scale the target of HPA {key}", "{why:…}", ": "),
-    "allow-disruptions": Reason(
+    DecisionReason.ALLOW_DISRUPTIONS: Reason(
         "allow {count}",
         "allows {count:disruption} under PodDisruptionBudget {key}",
         "{current:pod} {current:is|are} healthy and the budget requires {desired}",
@@ -570,7 +583,7 @@ REASONS = {
         "no existing volume matches it",
     ),
     "reserve-volume": Reason("bind volume {name}", "reserves volume {name} for claim {key}"),
-    "bind-claim": Reason("bind to {name}", "binds claim {key} to volume {name}"),
+    DecisionReason.BIND_CLAIM: Reason("bind to {name}", "binds claim {key} to volume {name}"),
     "mark-claim-bound": Reason(
         "set Bound", "marks claim {key} as Bound", "its volume is bound to it", " now that "
     ),
@@ -589,13 +602,13 @@ REASONS = {
         "free {name}", "makes volume {name} available again", "its reclaim policy is Recycle"
     ),
     "set-volume-phase": Reason("set {name} {phase}", "marks volume {name} as {phase}"),
-    "provision-volume": Reason(
+    DecisionReason.PROVISION_VOLUME: Reason(
         "create {name}",
         "provisions volume {name} for claim {key}",
         detail="no existing volume is bound to claim {key}, so its StorageClass provides one",
     ),
     "refuse-volume": Reason("refuse", "creates no volume for claim {key}", "{why}", ": "),
-    "delete-storage": Reason(
+    DecisionReason.DELETE_STORAGE: Reason(
         "delete 1",
         "deletes the storage behind volume {key}",
         "its claim was deleted",
@@ -657,7 +670,7 @@ REASONS = {
         "leaves pod {key} waiting",
         "a claim with the required name exists but is not owned by the pod",
     ),
-    "create-resource-claim": Reason(
+    DecisionReason.CREATE_RESOURCE_CLAIM: Reason(
         "create a claim from {template}",
         "creates a ResourceClaim for pod {key} from template {template}",
     ),
@@ -677,10 +690,10 @@ REASONS = {
     ),
     "delete-resource-claim": Reason("delete it", "deletes claim {key}", "its pod has finished"),
     # Accounts, certificates and policies.
-    "create-default-object": Reason(
+    DecisionReason.CREATE_DEFAULT_OBJECT: Reason(
         "create 1", "creates {object} in namespace {key}", "every namespace needs one"
     ),
-    "repair-default-object": Reason(
+    DecisionReason.REPAIR_DEFAULT_OBJECT: Reason(
         "repair 1", "restores {object} in namespace {key}", "it was modified"
     ),
     "delete-orphaned-token": Reason(
@@ -705,7 +718,7 @@ REASONS = {
     "refuse-certificate": Reason(
         "refuse", "refuses to sign CertificateSigningRequest {key}", "{why:…}", ": "
     ),
-    "delete-certificate-requests": Reason(
+    DecisionReason.DELETE_CERTIFICATE_REQUESTS: Reason(
         "delete {count}", "deletes {count:old CertificateSigningRequest}"
     ),
     "sign-cluster-info": Reason(
@@ -729,7 +742,7 @@ REASONS = {
         "it is the only node that fits",
         detail="{node} is the only node that fits",
     ),
-    "bind-to-named-node": Reason(
+    DecisionReason.BIND_TO_NAMED_NODE: Reason(
         "",
         "assigns pod {key} to {node}",
         "the pod's node affinity ties it to that node",
@@ -764,7 +777,7 @@ REASONS = {
     "restore-pod-status": Reason(
         "", "reports the status of pod {key} again", "its stored {condition} condition is wrong"
     ),
-    "pass-probe": Reason(
+    DecisionReason.PASS_PROBE: Reason(
         "", "accepts container {container} of pod {key}", "its {probe} probe succeeded"
     ),
     "fail-readiness-probe": Reason(
@@ -786,22 +799,22 @@ REASONS = {
     "kill-after-hook": Reason(
         "", "kills container {container} of pod {key}", "its postStart hook failed"
     ),
-    "signal-after-hook": Reason(
+    DecisionReason.SIGNAL_AFTER_HOOK: Reason(
         "",
         "tells container {container} of pod {key} to stop",
         "its preStop hook is over, which had delayed the stop signal (normally SIGTERM)",
     ),
-    "signal-after-failed-hook": Reason(
+    DecisionReason.SIGNAL_AFTER_FAILED_HOOK: Reason(
         "",
         "tells container {container} of pod {key} to stop",
         "its preStop hook has failed, which only a FailedPreStopHook Event shows",
     ),
-    "signal-during-hook": Reason(
+    DecisionReason.SIGNAL_DURING_HOOK: Reason(
         "",
         "tells container {container} of pod {key} to stop",
         "its preStop hook has used up the grace period without finishing",
     ),
-    "terminate-pod": Reason("", "stops pod {key}", "{why}"),
+    DecisionReason.TERMINATE_POD: Reason("", "stops pod {key}", "{why}"),
     "evict-pod": Reason("", "evicts pod {key}", "{message:…}", ": "),
     "remove-pod": Reason(
         "",
@@ -842,8 +855,10 @@ REASONS = {
     "take-over-lease": Reason(
         "take over", "tries to take over Lease {key}", "it is free or has expired"
     ),
-    "lead": Reason("lead", "becomes the leader", "it holds Lease {key}"),
-    "stop-leading": Reason("stop leading", "stops leading", "it could not renew Lease {key}"),
+    DecisionReason.LEAD: Reason("lead", "becomes the leader", "it holds Lease {key}"),
+    DecisionReason.STOP_LEADING: Reason(
+        "stop leading", "stops leading", "it could not renew Lease {key}"
+    ),
 }
 
 

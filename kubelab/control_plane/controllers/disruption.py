@@ -37,6 +37,7 @@ from kubelab.control_plane.controllers.deployment.rolling import (
 from kubelab.control_plane.controllers.util import conditions
 from kubelab.control_plane.controllers.util.pods import is_terminal, is_terminating
 from kubelab.sim.kernel import SECOND, parse_timestamp
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 from kubelab.sim.records.reasons import Subject
 
 # How long to wait for a pod's deletion after an eviction or a DisruptionTarget condition.
@@ -163,9 +164,9 @@ class DisruptionController(Controller):
         allowed = max(0, healthy - desired) if expected > 0 else 0
         if pods and not allowed:
             on = next((subject_of(pod) for pod in pods if not is_ready(pod)), None)
-            self.hold("budget", on=on, least=desired, healthy=healthy)
+            self.hold(Reason.BUDGET, on=on, least=desired, healthy=healthy)
         self.note(desired=desired, current=healthy)
-        self.decide("allow-disruptions", count=allowed)
+        self.decide(DecisionReason.ALLOW_DISRUPTIONS, count=allowed)
         status = self._build_status(budget, expected, desired, healthy, allowed, disrupted)
         if status != budget.get("status"):
             self.update_status(with_(budget, ("status",), status))

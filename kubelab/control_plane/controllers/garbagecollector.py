@@ -43,6 +43,7 @@ from kubelab.api.objects import (
 from kubelab.api.rest import MERGE_PATCH, Response, build_url
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.sim.host.cache import evict_oldest
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 from kubelab.sim.records.reasons import Subject
 
 
@@ -123,7 +124,7 @@ class GarbageCollector(Controller):
         built_in = [name for name in obj["metadata"].get("finalizers") or () if name in UNEXPLAINED]
         subject, custom = subject_of(obj), list_custom_finalizers(obj)
         if custom or built_in:
-            reason = "finalizers" if custom else "built-in finalizer"
+            reason = Reason.FINALIZERS if custom else Reason.BUILT_IN_FINALIZER
             self.process.hold(
                 subject,
                 reason,
@@ -283,11 +284,13 @@ class GarbageCollector(Controller):
         if not dangling:
             self.note(owner_waits=True)
         if dangling and (owner := self.objects.get(gone["uid"])):
-            self.decide("delete-misplaced", home=namespace_of(owner))
+            self.decide(DecisionReason.DELETE_MISPLACED, home=namespace_of(owner))
         elif dangling and self.absent.get(gone["uid"]):
-            self.decide("delete-mismatched")
+            self.decide(DecisionReason.DELETE_MISMATCHED)
         else:
-            self.decide("delete-ownerless" if dangling else "delete-dependent")
+            self.decide(
+                DecisionReason.DELETE_OWNERLESS if dangling else DecisionReason.DELETE_DEPENDENT
+            )
         body = {
             "kind": "DeleteOptions",
             "apiVersion": "v1",
@@ -357,7 +360,7 @@ class GarbageCollector(Controller):
             self.decide("finalize-owner")
             self._remove_finalizer(obj, FOREGROUND)
             return
-        self.hold("dependents", on=subject_of(self.objects[blocking[0]]))
+        self.hold(Reason.DEPENDENTS, on=subject_of(self.objects[blocking[0]]))
         self.decide("wait-for-dependents")
         for dependent in blocking:
             self.enqueue(dependent)
@@ -373,7 +376,7 @@ class GarbageCollector(Controller):
             self.decide("finalize-owner")
             self._remove_finalizer(obj, ORPHAN)
             return
-        self.decide("orphan-dependents", count=len(dependents))
+        self.decide(DecisionReason.ORPHAN_DEPENDENTS, count=len(dependents))
         for dependent in dependents:
             self._remove_owner_references(dependent, [uid])
         self.enqueue(uid)

@@ -24,6 +24,7 @@ from kubelab.control_plane.controllers.garbagecollector import get_graph_kinds
 from kubelab.control_plane.controllers.util import conditions
 from kubelab.control_plane.controllers.util.conditions import update_condition
 from kubelab.control_plane.controllers.util.pods import is_terminal, is_terminating
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 from kubelab.sim.records.reasons import Subject
 
 GRACE_SECONDS = 5
@@ -114,7 +115,7 @@ class NamespaceController(Controller):
         ]
         if to_delete:
             self.note(desired=0, current=remaining)
-            self.decide("empty-namespace", kinds=", ".join(to_delete))
+            self.decide(DecisionReason.EMPTY_NAMESPACE, kinds=", ".join(to_delete))
             for plural in to_delete:
                 self._delete_content({**self.content, **custom}[plural].kind, stage[plural])
         elif rest:
@@ -124,11 +125,11 @@ class NamespaceController(Controller):
             self._update_conditions(namespace, stage)
             self.enqueue_after(key, estimate // 2 + 1)
             on, until_ns = subject_of(next(iter(stage.values()))[0]), self.queue.delayed[key][0]
-            self.hold("namespace content", on=on, until_ns=until_ns)
+            self.hold(Reason.NAMESPACE_CONTENT, on=on, until_ns=until_ns)
         elif unavailable := self._get_unavailable_group_versions():
             group, _, version = unavailable[0].partition("/")
             on = Subject("APIService", f"{version}.{group}")
-            self.hold("discovery", on=on)
+            self.hold(Reason.DISCOVERY, on=on)
             self.note(desired=0, current=0)
             self.decide("wait-for-aggregated-api")
             self._update_conditions(namespace, {})

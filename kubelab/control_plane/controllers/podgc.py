@@ -25,6 +25,7 @@ from kubelab.control_plane.controllers.nodelifecycle.condition_taints import (
 )
 from kubelab.control_plane.controllers.util.pods import is_terminal, is_terminating
 from kubelab.sim.kernel import SECOND, RoutineTimer, round_up_to_tick
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 from kubelab.sim.records.reasons import Subject
 
 GC_PERIOD_SECONDS = 20
@@ -41,10 +42,10 @@ def is_out_of_service(node: Obj) -> bool:
 
 
 DELETION_REASONS = {
-    "unbound": "collect-unscheduled-pod",
-    "node": "collect-pod-without-node",
-    "out of service": "collect-out-of-service-pod",
-    "surplus": "collect-terminated-pod",
+    "unbound": DecisionReason.COLLECT_UNSCHEDULED_POD,
+    "node": DecisionReason.COLLECT_POD_WITHOUT_NODE,
+    "out of service": DecisionReason.COLLECT_OUT_OF_SERVICE_POD,
+    "surplus": DecisionReason.COLLECT_TERMINATED_POD,
 }
 
 
@@ -72,7 +73,7 @@ class PodGCController(Controller):
         if new is not None:
             if self.deleted_nodes.pop(name_of(new), None):
                 for pod in self.pods.get_by_index("node", name_of(new)):
-                    self.process.release(subject_of(pod), "node deleted")
+                    self.process.release(subject_of(pod), Reason.NODE_DELETED)
             self.off.pop(name_of(new), None)
             if is_out_of_service(new):
                 self.off[name_of(new)] = None
@@ -90,7 +91,11 @@ class PodGCController(Controller):
             until_ns = round_up_to_tick(due_ns, GC_PERIOD_SECONDS, deadline_ns)
             on = Subject("Node", node)
             self.hold(
-                "node deleted", subject=subject_of(pod), key=key_of(pod), until_ns=until_ns, on=on
+                Reason.NODE_DELETED,
+                subject=subject_of(pod),
+                key=key_of(pod),
+                until_ns=until_ns,
+                on=on,
             )
 
     def on_pod(self, old: Obj | None, new: Obj | None) -> None:
@@ -149,7 +154,7 @@ class PodGCController(Controller):
             self.pending_deletions |= dict.fromkeys(surplus, "surplus")
         self.note(desired=0, current=len(self.pending_deletions), act="—")
         if self.pending_deletions:
-            self.decide("find-garbage-pods", count=len(self.pending_deletions))
+            self.decide(DecisionReason.FIND_GARBAGE_PODS, count=len(self.pending_deletions))
             self.process.promote()
         for key in list(self.pending_deletions):
             self.enqueue(key)

@@ -47,6 +47,7 @@ from kubelab.control_plane.controllers.util.pods import (
 )
 from kubelab.control_plane.controllers.util.scale_down_order import sort_for_deletion
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 
 
 class ReplicaSetController(PodOwners, PodBatches):
@@ -102,8 +103,12 @@ class ReplicaSetController(PodOwners, PodBatches):
             count = self.reserve_creations(count)
         if count:
             failure = get_condition(owner, "ReplicaFailure").get("reason")
-            creation = "create-refused-pods" if failure == "FailedCreate" else "create-pods"
-            self.decide(creation if desired > current else "delete-pods", count=count)
+            creation = (
+                DecisionReason.CREATE_REFUSED_PODS
+                if failure == "FailedCreate"
+                else DecisionReason.CREATE_PODS
+            )
+            self.decide(creation if desired > current else DecisionReason.DELETE_PODS, count=count)
         if desired > current and count:
             pod = pod_from_template(owner["spec"]["template"], owner)
             self.start(owner, create=[pod] * count)
@@ -193,5 +198,5 @@ class ReplicaSetController(PodOwners, PodBatches):
         pending = [time for time in times if time]
         if pending:
             self.enqueue_after(self.key, min(pending) / SECOND)
-            self.hold("minReadySeconds", min(pending) / SECOND, seconds=wait)
+            self.hold(Reason.MIN_READY_SECONDS, min(pending) / SECOND, seconds=wait)
         return times.count(0)

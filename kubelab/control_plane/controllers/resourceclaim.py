@@ -38,6 +38,7 @@ from kubelab.api.rest import Response
 from kubelab.control_plane.controllers.util.pods import is_active, is_terminal, is_terminating
 from kubelab.control_plane.controllers.volume.pod_claims import PODS_WITH_CLAIMS
 from kubelab.sim.host.cache import evict_oldest
+from kubelab.sim.records.reason_names import DecisionReason
 from kubelab.sim.records.reasons import Subject
 
 POD_KEY_PREFIX, CLAIM_KEY_PREFIX = "pod:", "claim:"
@@ -218,7 +219,7 @@ class ResourceClaimController(Controller):
             self._report_creation_failure(pod, entry, text)
             self.retry()
             return None
-        self.decide("create-resource-claim", template=template)
+        self.decide(DecisionReason.CREATE_RESOURCE_CLAIM, template=template)
         self.create(
             _build_claim(pod, entry["name"], source), "on_claim_created", key_of(pod), entry
         )

@@ -30,6 +30,7 @@ from kubelab.api.objects import (
 from kubelab.api.rest import Response
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.records.reason_names import Reason
 
 FINALIZER = LOAD_BALANCER_CLEANUP
 NETWORK, ADDRESSES = "203.0.113", range(1, 255)
@@ -193,7 +194,7 @@ class ServiceController(Controller):
         if remaining > 0:
             self.decide("wait-for-cloud")
             self.enqueue_after(key, remaining)
-            self.hold("load balancer", until_ns=self.queue.delayed[key][0])
+            self.hold(Reason.LOAD_BALANCER, until_ns=self.queue.delayed[key][0])
             return
         taken = dict.fromkeys(ip for item in self.services for ip in get_external_ips(item))
         requested = service["spec"].get("loadBalancerIP")
@@ -203,7 +204,7 @@ class ServiceController(Controller):
             text = "Error syncing load balancer: failed to ensure load balancer: no address is free"
             self.recorder.event(service, "Warning", "SyncLoadBalancerFailed", text)
             self.enqueue_after(key, 60, background=True)
-            self.hold("no free address", until_ns=self.queue.delayed[key][0])
+            self.hold(Reason.NO_FREE_ADDRESS, until_ns=self.queue.delayed[key][0])
             return
         self.decide("publish-load-balancer", address=address)
         ingress = [{"ip": address, "ipMode": "VIP"}]

@@ -13,6 +13,7 @@ from kubelab.api.objects import Obj, key_of, name_of, namespace_of, uid_of
 from kubelab.control_plane.controllers.util import conditions
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.sim.kernel import SECOND, parse_timestamp
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 
 
 def get_job_finish_time(job: Obj) -> str | None:
@@ -60,8 +61,8 @@ class TTLAfterFinishedController(Controller):
         if remaining_ns > 0:
             self.decide("wait-for-job-ttl", seconds=round(remaining_ns / SECOND))
             self.enqueue_after(key, remaining_ns / SECOND)
-            self.hold("TTL", remaining_ns / SECOND, seconds=seconds)
+            self.hold(Reason.TTL, remaining_ns / SECOND, seconds=seconds)
             return
-        self.decide("delete-expired-job")
+        self.decide(DecisionReason.DELETE_EXPIRED_JOB)
         body = {"propagationPolicy": "Foreground", "preconditions": {"uid": uid_of(job)}}
         self.delete("batch/v1/Job", namespace_of(job), name_of(job), body=body)

@@ -36,6 +36,7 @@ from kubelab.control_plane.scheduler.framework.plugin_errors import (
 )
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo
 from kubelab.control_plane.scheduler.plugins.volume_helpers import PVC
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 if TYPE_CHECKING:
@@ -143,7 +144,7 @@ class Binder:
         )
         scheduler.note(pod=key, waits_for=plugin, seconds=seconds)
         timer = binding.permits[plugin]
-        scheduler.hold(Subject("Pod", key), "permit", timer=timer, slot=plugin, plugin=plugin)
+        scheduler.hold(Subject("Pod", key), Reason.PERMIT, timer=timer, slot=plugin, plugin=plugin)
 
     def allow(self, key: str, plugin: str) -> None:
         """Record a Permit plugin's approval, and continue once all plugins have approved."""
@@ -215,7 +216,9 @@ class Binder:
                 Subject("Pod", pod.key),
                 Subject("PersistentVolumeClaim", binding.waits_for[0]),
             )
-            scheduler.hold(subject, "volume binding", timer=binding.timer, on=on, node=binding.node)
+            scheduler.hold(
+                subject, Reason.VOLUME_BINDING, timer=binding.timer, on=on, node=binding.node
+            )
 
     def on_pre_bind_response(self, response: Response, key: str, plugin: str) -> None:
         """Handle the response to one of PreBind's writes to a volume or claim."""

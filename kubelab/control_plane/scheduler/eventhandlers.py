@@ -22,6 +22,7 @@ from kubelab.control_plane.scheduler.backend.cluster_events import (
 )
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_pod
 from kubelab.control_plane.scheduler.plugins.dynamicresources import DynamicResources
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 if TYPE_CHECKING:
@@ -181,7 +182,7 @@ class EventHandlers:
             return
         gates = [gate["name"] for gate in new["spec"].get("schedulingGates") or ()]
         if gates and scheduler.program == "kube-scheduler":
-            scheduler.hold(Subject("Pod", key), "scheduling gates", gates=gates)
+            scheduler.hold(Subject("Pod", key), Reason.SCHEDULING_GATES, gates=gates)
         elif get(old, "spec", "schedulingGates"):
             scheduler.release(Subject("Pod", key))
         queued = queue.pods.get(key)

@@ -50,6 +50,7 @@ from kubelab.control_plane.scheduler.schedule_one import (
 from kubelab.control_plane.scheduler.tally import tally_decision
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.records.metrics import Family
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 from kubelab.sim.records.reasons import Subject
 
 REASON_UNSCHEDULABLE = "Unschedulable"
@@ -352,7 +353,7 @@ class Scheduler(Candidate):
         elif len(result.feasible) > 1:
             reason = "bind-to-tied-node" if tied > 1 else "bind-to-best-node"
         elif len(result.verdicts) == 1 and "NodeAffinity" in result.refused_by:
-            reason = "bind-to-named-node"
+            reason = DecisionReason.BIND_TO_NAMED_NODE
         else:
             reason = "bind-to-only-node"
         fitting = len(result.feasible)
@@ -430,7 +431,7 @@ class Scheduler(Candidate):
         preemption: dict[str, Any] = {"obstacle": obstacle} if obstacle else {}
         self.hold(
             Subject("Pod", pod.key),
-            "scheduler error" if reason == REASON_ERROR else "unschedulable",
+            Reason.SCHEDULER_ERROR if reason == REASON_ERROR else Reason.UNSCHEDULABLE,
             on=self._find_unusable_claim(pod),
             plugins=refused_by,
             tally=tally,

@@ -17,6 +17,7 @@ from kubelab.explain.records.holds import get_reason
 from kubelab.explain.traffic.own_requests import index_calls
 from kubelab.explain.traffic.probes import DNS_SERVICE
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Hold, Subject
 from kubelab.sim.times import format_timestamp, parse_timestamp
 
@@ -32,14 +33,18 @@ ANY_OBJECT = Subject(SHARED, "objects")
 RESERVED = Subject(SHARED, "reserved")
 API_SERVICE = Subject("Service", "default/kubernetes")
 # What can end a hold, besides the object that it names.
-HOLD_NEEDS = {
-    "refused": (ADMISSION, PERMISSIONS, REPAIR),
-    "retry": (ADMISSION, PERMISSIONS, REPAIR),
-    "forbidden": (PERMISSIONS,),
-    **dict.fromkeys(("unschedulable", "no choice", "scheduler error"), (any_of("Node"),)),
-    "unneeded": (ROOM,),
-    "no free address": (any_of("Service"),),
-    **dict.fromkeys(("mount", "sandbox", "devices", "network"), (ADD_ONS, REPAIR)),
+HOLD_NEEDS: dict[str, tuple[Subject, ...]] = {
+    Reason.REFUSED: (ADMISSION, PERMISSIONS, REPAIR),
+    Reason.RETRY: (ADMISSION, PERMISSIONS, REPAIR),
+    Reason.FORBIDDEN: (PERMISSIONS,),
+    **dict.fromkeys(
+        (Reason.UNSCHEDULABLE, Reason.NO_CHOICE, Reason.SCHEDULER_ERROR), (any_of("Node"),)
+    ),
+    Reason.UNNEEDED: (ROOM,),
+    Reason.NO_FREE_ADDRESS: (any_of("Service"),),
+    **dict.fromkeys(
+        (Reason.MOUNT, Reason.SANDBOX, Reason.DEVICES, Reason.NETWORK), (ADD_ONS, REPAIR)
+    ),
 }
 # A program that runs for longer is not in a crash loop, and no other story waits for its end.
 SHORT_RUN_NS = 120 * SECOND
@@ -87,7 +92,7 @@ class Dependencies:
                 self.add_hold(cluster, hold)
             if get_reason(hold).is_retry and hold.subject not in self._superseded:
                 self.retrying.add(self.get_app(hold.subject))
-            elif hold.reason == "program" and hold.until_ns > now_ns + SHORT_RUN_NS:
+            elif hold.reason == Reason.PROGRAM and hold.until_ns > now_ns + SHORT_RUN_NS:
                 self.long_runs.add(self.get_app(hold.subject))
         self.retrying -= self.endless
         self.endless |= self.retrying
@@ -128,7 +133,7 @@ class Dependencies:
         self.add(hold.subject, HOLD_NEEDS.get(hold.reason, ()))
         if hold.on:
             self.add(hold.subject, [hold.on])
-        if hold.reason == "refused":
+        if hold.reason == Reason.REFUSED:
             self.add(hold.subject, [Subject(QUOTA, split_name(hold.subject.key)[0])])
 
     def add_call(self, call: str) -> Subject:

@@ -46,6 +46,7 @@ from kubelab.explain.records.writers import find_request_start
 from kubelab.explain.traffic.own_requests import identify_call
 from kubelab.explain.traffic.probes import DNS_SERVICE
 from kubelab.sim.kernel import Event
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Hold, Subject
 
 # What a write of each kind changes for apps that do not refer to the object.
@@ -138,7 +139,7 @@ class AppReach(ActionReach):
         return app in self._apps.endless
 
     def is_long_run(self, hold: Hold) -> bool:
-        is_run = hold.reason in ("program", "job deadline", "pod deadline")
+        is_run = hold.reason in (Reason.PROGRAM, Reason.JOB_DEADLINE, Reason.POD_DEADLINE)
         return is_run and self._apps.get_app(hold.subject) in self._apps.long_runs
 
     def get_workload(self, subject: Subject) -> Subject:

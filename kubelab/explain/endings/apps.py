@@ -25,6 +25,7 @@ from kubelab.explain.records.settings import get_pod_component, is_static
 from kubelab.explain.sentences import shorten_error
 from kubelab.explain.wording.naming import name_containers
 from kubelab.sim.interface.plurals import get_natural_sort_key
+from kubelab.sim.records.reason_names import Reason
 
 MAX_NAMED_NODES = 2
 
@@ -80,7 +81,7 @@ def _compare_sizes(old: App, new: App) -> Fact:
     count, wanted = len(new.active), count_wanted_pods(old.obj)
     if count_wanted_pods(new.obj) != wanted:
         return Fact("resized", {"count": count, "earlier": wanted})
-    if old.problem and old.problem.reason != "rollout":
+    if old.problem and old.problem.reason != Reason.ROLLOUT:
         return Fact("recovered", {"count": _count_ready(new)})
     if new.obj["kind"] == "DaemonSet" and _list_nodes(old.active) != _list_nodes(new.active):
         return Fact("moved", {"nodes": _list_nodes(new.active)})
@@ -146,7 +147,7 @@ def find_restart(milestones: Sequence[Milestone]) -> tuple[Fact, ...]:
 
 def list_failure_facts(story: Comparison, problem: Problem) -> tuple[Fact, ...]:
     """Return a problem as a fact, with the best evidence of what lies behind its root cause."""
-    if problem.reason == "node lost":
+    if problem.reason == Reason.NODE_LOST:
         # The pod may be running although its status says otherwise.
         troubles = (one for one in story.list_troubles() if one.subject == problem.subject)
         problem = next(troubles, problem)
@@ -178,7 +179,7 @@ def _iter_evictions(story: Comparison, app: App) -> Iterator[Fact]:
     old = story.before.apps.get(app.subject)
     if old is None or old.problem or not app.problem or app.subject.kind == "Pod":
         return
-    if not (app.problem.is_passing or app.problem.root.reason == "probe fails"):
+    if not (app.problem.is_passing or app.problem.root.reason == Reason.PROBE_FAILS):
         return
     evicted = {one.subject for one in story.milestones if one.kind is MilestoneKind.USER_EVICTED}
     if count := sum(get_subject(pod) in evicted for pod in old.active):
@@ -199,7 +200,7 @@ def _iter_pod_evidence(story: Comparison, root: Problem, pod: Obj) -> Iterator[F
         yield Fact("cause", {"reason": describe_memory_limit(container)})
     # The log would name the setting that the learner has to find.
     is_hidden = get_pod_component(pod) in story.now.problems.settings.hidden_failures
-    if container and root.root_cause.reason == "crash back-off" and not is_hidden:
+    if container and root.root_cause.reason == Reason.CRASH_BACK_OFF and not is_hidden:
         for line in read_errors(story.cluster, pod, container):
             yield Fact("log", {"line": shorten_error(line)})
 
@@ -211,7 +212,7 @@ def _has_new_template(old: App, new: App) -> bool:
         # The first template replaces no other, however late its pods come.
         return is_changed
     has_caught_up = _count_updated(old.obj) < min(len(old.active), _count_updated(new.obj))
-    return is_changed or has_caught_up or bool(old.problem and old.problem.reason == "rollout")
+    return is_changed or has_caught_up or bool(old.problem and old.problem.reason == Reason.ROLLOUT)
 
 
 def _count_updated(obj: Obj) -> int:

@@ -29,6 +29,7 @@ from kubelab.explain.traffic.probes import explain_search_exit, find_problem
 from kubelab.explain.traffic.requests import describe_request
 from kubelab.explain.wording.titles import MAX_REASON_LENGTH
 from kubelab.node.runtime.filesystem.refusals import Cause
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 MAX_QUOTED_LENGTH = 80
@@ -44,7 +45,7 @@ def find_clues(story: Comparison, headline: Finding) -> tuple[Fact, ...]:
         return (Fact("setting", {"text": limit, "is_limit": True}),)
     if problems.hides_causes or not problems.has_api:
         return ()
-    if problem and problem.reason != "no named port":
+    if problem and problem.reason != Reason.NO_NAMED_PORT:
         return tuple(_list_problem_facts(story, headline, problem.root))
     texts: list[str] = []
     app = story.now.apps.get(subject) if subject else None
@@ -89,7 +90,7 @@ def _list_problem_facts(story: Comparison, headline: Finding, root: Problem) -> 
     if refusal and refusal["cause"] == Cause.MISSING_VARIABLE and quote:
         # The log says so in plain words, and reading it is what a learner should take away.
         return []
-    if refusal or root.reason == "probe error":
+    if refusal or root.reason == Reason.PROBE_ERROR:
         source = clues.SOURCES[clues.find_source(story.cluster, root, pod)]
         text = f"{texts[0]}; {source}" if texts else source[0].upper() + source[1:]
         if quote and len(f"Its log says: {quote}. {texts[0]}.") <= MAX_REASON_LENGTH:
@@ -113,7 +114,11 @@ def _list_exit_facts(story: Comparison, headline: Finding, root: Problem, pod: O
     place = get(pod, "spec", "nodeName"), namespace_of(pod), name_of(pod), container["name"]
     last_line = "".join(read_log(story.cluster, *place)[-1:])
     if request := _explain_request(story, pod, root):
-        if last_line and root.reason != "init container" and not NETWORK_ERROR.search(last_line):
+        if (
+            last_line
+            and root.reason != Reason.INIT_CONTAINER
+            and not NETWORK_ERROR.search(last_line)
+        ):
             # The program went on after that request, and may have exited for another reason.
             return _name_first([f"{_quote('Its log ends with', last_line)}. {request}"])
         return _name_first([request])
@@ -140,7 +145,7 @@ def _explain_request(story: Comparison, pod: Obj, root: Problem) -> str:
     if not calls:
         return ""
     if not (is_active(pod) and forks.can_run(cluster)):
-        has_exited = root.reason in ("crash back-off", "failed")
+        has_exited = root.reason in (Reason.CRASH_BACK_OFF, Reason.FAILED)
         is_current = story.action is not None and calls[0].id > story.action.id
         failure = own_requests.recall_failure(cluster, calls) if has_exited and is_current else ""
         return failure or explain_search_exit(cluster, calls[0])

@@ -31,6 +31,7 @@ from kubelab.explain.traffic.requests import describe_request
 from kubelab.sim.interface.plurals import format_count
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.records.differences import DATA, EMPTY_DATA
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 SETTINGS = ("ConfigMap", "Secret")
@@ -145,7 +146,7 @@ def _find_refusal(story: Comparison) -> Change | None:
             if origin := one.values["origin"]:
                 facts.append(Fact("value origin", {"reason": origin}))
             holds = problems.holds.get(one.values["budget"], ()) if "budget" in one.values else ()
-            if budgets := [hold for hold in holds if hold.reason == "budget"]:
+            if budgets := [hold for hold in holds if hold.reason == Reason.BUDGET]:
                 facts.append(Fact("cause", {"reason": describe_hold(budgets[0])}))
             return Change(Fate.REFUSED, None, Rank.REJECTED, tuple(facts))
         if one.is_user:

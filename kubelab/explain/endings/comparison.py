@@ -26,6 +26,7 @@ from kubelab.explain.readers.milestones import BOOT_NS, Milestone, is_well_forme
 from kubelab.explain.records.actions import is_action
 from kubelab.explain.records.holds import find_subject
 from kubelab.sim.kernel import Event
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 OWNERS = (*WORKLOADS, "CronJob")
@@ -40,10 +41,10 @@ def is_system(subject: Subject) -> bool:
 def is_failing(problem: Problem) -> bool:
     """Check whether a problem keeps its subject from its desired state."""
     root = problem.root
-    if root.reason == "restarts":
+    if root.reason == Reason.RESTARTS:
         return bool(root.values["may_recur"])
     # A claim may wait for its first pod, but a pod that waits for such a claim is stuck.
-    return problem.reason != "first consumer"
+    return problem.reason != Reason.FIRST_CONSUMER
 
 
 class App(NamedTuple):
@@ -169,7 +170,7 @@ class Comparison:
         """
         if not self._includes(problem.subject):
             return True
-        if self.action and problem.reason == "left over":
+        if self.action and problem.reason == Reason.LEFT_OVER:
             return self.get_owner(problem.subject) not in self._mentioned
         subjects = problem.subject, self.get_owner(problem.subject)
         earlier = filter(None, map(self.find_earlier_problem, subjects))
@@ -183,7 +184,7 @@ class Comparison:
         if subject in self.touched or self.action is None:
             return False
         if earlier := self.find_earlier_problem(subject):
-            if earlier.reason == "rollout" and self._has_lost_ready_pod(subject):
+            if earlier.reason == Reason.ROLLOUT and self._has_lost_ready_pod(subject):
                 # The old pods of a stuck rollout still serve, so it is part of the fault's result.
                 return False
             if self._is_worse(subject, earlier) or self._has_next_fault(subject, earlier):
@@ -201,7 +202,7 @@ class Comparison:
         old, new = self.before.apps.get(subject), self.now.apps.get(subject)
         if not (old and new and self.reach.includes(subject)) or self.now.problems.hides_causes:
             return False
-        if earlier.root.reason in IN_PROGRAM and earlier.reason != "rollout":
+        if earlier.root.reason in IN_PROGRAM and earlier.reason != Reason.ROLLOUT:
             # The pods of a failing program are Ready now and then.
             return False
         return sum(map(is_ready, new.active)) < sum(map(is_ready, old.active))

@@ -16,6 +16,7 @@ from kubelab.explain.records.outages import PERMANENT, Outages, find_last_link_c
 from kubelab.explain.records.settings import is_manifest_removed
 from kubelab.sim.kernel import EFFECT_KEY, Event
 from kubelab.sim.links import get_role
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 ROLES = ("apiserver", "controller-manager", "scheduler")
@@ -34,7 +35,7 @@ def iter_effects(story: Comparison, new_faults: list[Problem]) -> Iterator[Effec
     yield from _iter_repairs(story)
     yield from _iter_node_changes(story)
     # A cordon harms no running pod, so it is the first to be left out.
-    for fault in sorted(new_faults, key=lambda one: one.reason == "cordoned"):
+    for fault in sorted(new_faults, key=lambda one: one.reason == Reason.CORDONED):
         yield _build_fault(story, fault)
 
 
@@ -55,7 +56,7 @@ def split_faults(story: Comparison) -> tuple[list[Problem], list[Problem]]:
     known = {key for fault in before.faults for key in _list_keys(fault, before.outages)}
     new, earlier = [], []
     # A load that fails belongs to what the clients notice.
-    for fault in (one for one in now.faults if one.reason != "requests fail"):
+    for fault in (one for one in now.faults if one.reason != Reason.REQUESTS_FAIL):
         keys = _list_keys(fault, now.outages)
         if fault.subject.kind == "Node" and not story.is_fault:
             known |= {key for key in keys if not story.reach.includes(Subject("Node", key[1]))}
@@ -73,7 +74,7 @@ def split_faults(story: Comparison) -> tuple[list[Problem], list[Problem]]:
 
 def _list_keys(fault: Problem, outages: Outages) -> list[tuple[str, str]]:
     """Return what identifies a fault, for each node or component that it affects."""
-    if fault.reason == "partitioned":
+    if fault.reason == Reason.PARTITIONED:
         return [(fault.reason, str(outages.groups))]
     names = fault.names or [f"{fault.subject.key} {fault.values}"]
     return [(fault.reason, name) for name in names]
@@ -102,11 +103,11 @@ def _build_fault(story: Comparison, fault: Problem) -> Effect:
     if not story.writes:
         facts += _list_spared(story)
     # A cordon is told as the write that it is.
-    rank = Rank.ASIDE if fault.reason == "cordoned" else Rank.FAULT
-    if fault.reason == "damaged" and not story.now.problems.find_outage():
+    rank = Rank.ASIDE if fault.reason == Reason.CORDONED else Rank.FAULT
+    if fault.reason == Reason.DAMAGED and not story.now.problems.find_outage():
         rank = Rank.BLOCKED
     symptoms = story.now.problems.static_pod_problems.values()
-    if fault.reason == "expired" and any(one.root == fault for one in symptoms):
+    if fault.reason == Reason.EXPIRED and any(one.root == fault for one in symptoms):
         # The certificate matters more than the pod of the control plane that shows it.
         rank = Rank.BLOCKED
     if setting and not story.is_fault and not is_manifest_removed(setting):
@@ -116,8 +117,8 @@ def _build_fault(story: Comparison, fault: Problem) -> Effect:
 
 
 def _is_part_of(fault: Problem, outage: Problem) -> bool:
-    if fault.reason == "partitioned":
-        return outage.reason == "partitioned"
+    if fault.reason == Reason.PARTITIONED:
+        return outage.reason == Reason.PARTITIONED
     return bool(fault.names) and set(fault.names) <= set(outage.names)
 
 

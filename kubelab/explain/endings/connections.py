@@ -39,6 +39,7 @@ from kubelab.explain.traffic.probes import (
 )
 from kubelab.network.dns.resolver import PORT
 from kubelab.network.payloads import Exchange
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 MAX_CLIENTS, MAX_ROUTES = 4, 12
@@ -50,9 +51,9 @@ LOOKUPS = 3
 LOOKUP_RETRIES = 3
 NETWORK_KINDS = ("Service", "Endpoints", "EndpointSlice", "NetworkPolicy", "Namespace", "Pod")
 # Deleting a Service, or all of its pods, is meant to cut its clients off.
-INTENDED = ("missing", "no matching pods", "pods deleted")
+INTENDED = (Reason.MISSING, Reason.NO_MATCHING_PODS, Reason.PODS_DELETED)
 # These failures depend on the node of the client.
-LOCAL = ("stale rules", "partitioned", "no local endpoint")
+LOCAL = (Reason.STALE_RULES, Reason.PARTITIONED, Reason.NO_LOCAL_ENDPOINT)
 
 
 class Route(NamedTuple):
@@ -280,15 +281,15 @@ class Prober:
             new = sorted(new, key=lambda one: one.probe.program == "resolve")
         problem = _explain(story.now, route, new)
         if problem is None:
-            is_news = earlier is not None and earlier.reason != "no port"
+            is_news = earlier is not None and earlier.reason != Reason.NO_PORT
             return connection._replace(
                 is_news=is_news, rank=Rank.RECOVERY if is_news else Rank.ASIDE
             )
         root = problem.root
         if before is Reach.UNTESTED:
             # Without a past to compare with, only a cause that the action has touched counts.
-            is_news = root.subject in self.affected or problem.reason == "stale rules"
-            is_news &= root.reason != "other name server"
+            is_news = root.subject in self.affected or problem.reason == Reason.STALE_RULES
+            is_news &= root.reason != Reason.OTHER_NAME_SERVER
             if root.setting:
                 is_new = root.setting.event > story.before.problems.event
                 is_news = is_new or route.client not in story.before.apps
@@ -302,16 +303,16 @@ class Prober:
             rank = Rank.ASIDE if route.node else Rank.OUTAGE
         is_local = route.client.kind not in ("Pod", "Node") and problem.reason in LOCAL
         node = new[0].probe.client.node if is_local else route.node
-        if problem.reason == "closed port":
+        if problem.reason == Reason.CLOSED_PORT:
             connection = connection._replace(facts=_list_port_facts(story, route.service, problem))
-        elif problem.reason == "no server" and route.service not in story.writes:
+        elif problem.reason == Reason.NO_SERVER and route.service not in story.writes:
             connection = connection._replace(facts=_list_unprobed_facts(story, problem))
         return connection._replace(problem=problem, is_news=is_news, rank=rank, node=node)
 
 
 def _is_due_to_fault(problem: Problem) -> bool:
     """Tell a fault of the cluster from a policy, or from a mistake in an app."""
-    if problem.subject == DNS_SERVICE and problem.reason in ("no endpoints", *INTENDED):
+    if problem.subject == DNS_SERVICE and problem.reason in (Reason.NO_ENDPOINTS, *INTENDED):
         return True
     return problem.root.reason in REPAIRS or bool(problem.root.setting)
 

@@ -18,9 +18,10 @@ from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.records.holds import describe_survival, find_subject, list_hold_changes
 from kubelab.explain.records.settings import get_pod_component, is_static
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 from kubelab.sim.records.reasons import Subject
 
-FAILED_HOOKS = ("signal-after-failed-hook", "signal-during-hook")
+FAILED_HOOKS = (DecisionReason.SIGNAL_AFTER_FAILED_HOOK, DecisionReason.SIGNAL_DURING_HOOK)
 
 
 def list_effects(story: Comparison) -> list[Effect]:
@@ -97,7 +98,9 @@ def _list_arrival_facts(story: Comparison, old: App | None, app: App) -> tuple[F
     turnover = apps.find_turnover(story, old, app) if old else None
     earlier = story.find_earlier_problem(app.subject)
     # An app that was paused, or whose program was only starting, was not stuck.
-    was_waiting = earlier and (earlier.root.reason == "paused" or "is_early" in earlier.root.values)
+    was_waiting = earlier and (
+        earlier.root.reason == Reason.PAUSED or "is_early" in earlier.root.values
+    )
     if earlier and app.pods and not was_waiting:
         obstacle = _find_late_node(story, app, earlier.root) or earlier.root
         return result, *filter(None, [Fact("unstuck", {"reason": obstacle.brief}), turnover])
@@ -165,7 +168,7 @@ def _list_stop_facts(story: Comparison, pods: list[Obj]) -> list[Fact]:
             return [Fact("cause", {"reason": one})]
     for change in list_hold_changes(story.cluster, story.action.id):
         hold = change.before
-        if hold and hold.reason == "grace period" and hold.subject in subjects:
+        if hold and hold.reason == Reason.GRACE_PERIOD and hold.subject in subjects:
             if change.event > trace.begins and trace[change.event - 1].verb == "kill_now":
                 return [Fact("killed at last", {"reason": describe_survival(hold.values)})]
     return []
@@ -191,7 +194,7 @@ def _list_failures(story: Comparison, results: list[Effect]) -> list[Effect]:
     problems += [
         one
         for one in story.now.failures.values()
-        if one.subject.kind not in (*OWNERS, "Pod") or one.reason == "retry"
+        if one.subject.kind not in (*OWNERS, "Pod") or one.reason == Reason.RETRY
     ]
     changed = {app.subject for app in story.changed if not story.keeps_old_trouble(app.subject)}
     changed |= {one.subject for one in results if one.rank is not Rank.ASIDE}

@@ -10,17 +10,24 @@ from kubelab.api.objects import Obj
 from kubelab.explain.health.problems import Problem, RootCause
 from kubelab.explain.records.namesakes import Homes
 from kubelab.explain.wording.preemptions import Preemption
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 if TYPE_CHECKING:
     from kubelab.addons.load.statistics import FailureOrigin
 
 # Unlike a policy, these reasons for a failed connection cannot be intended.
-MISROUTED = ("closed port", "no named port", "no server", "stale rules", "stale endpoint")
+MISROUTED = (
+    Reason.CLOSED_PORT,
+    Reason.NO_NAMED_PORT,
+    Reason.NO_SERVER,
+    Reason.STALE_RULES,
+    Reason.STALE_ENDPOINT,
+)
 # A change to one of these can make a NetworkPolicy allow a connection.
 POLICY_INPUTS = ("NetworkPolicy", "Pod", "Namespace")
 # An app that falls short for these reasons is not stuck.
-HARMLESS = ("paused", "retry due")
+HARMLESS = (Reason.PAUSED, Reason.RETRY_DUE)
 
 
 class Rank(IntEnum):

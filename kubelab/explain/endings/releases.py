@@ -13,6 +13,7 @@ from kubelab.explain.endings.comparison import App, Comparison
 from kubelab.explain.endings.record import Fact
 from kubelab.explain.health.inference import get_subject
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
+from kubelab.sim.records.reason_names import Reason
 
 DESIRED_REPLICAS = ("metadata", "annotations", "deployment.kubernetes.io/desired-replicas")
 TEMPLATE_HASH = ("metadata", "labels", "pod-template-hash")
@@ -32,7 +33,7 @@ def is_rolled_back(story: Comparison, app: App) -> bool:
 def list_release_facts(story: Comparison, app: App) -> list[Fact]:
     """Return what explains an app's state, apart from the number and the health of its pods."""
     facts = []
-    if app.problem and app.problem.reason == "rollout" and has_missed_deadline(app.obj):
+    if app.problem and app.problem.reason == Reason.ROLLOUT and has_missed_deadline(app.obj):
         seconds = get(app.obj, "spec", "progressDeadlineSeconds")
         facts.append(Fact("deadline passed", {"seconds": seconds}))
     if not is_rolled_back(story, app):
@@ -53,7 +54,8 @@ def _iter_probe_wait(story: Comparison, app: App) -> Iterator[Fact]:
         if one.kind is MilestoneKind.READY and one.subject in pods and one.values.get("is_probed"):
             holds = story.cluster.world.holds.list_open(one.event)
             if any(
-                (hold.reason, hold.subject) == ("maxUnavailable", app.subject) for hold in holds
+                (hold.reason, hold.subject) == (Reason.MAX_UNAVAILABLE, app.subject)
+                for hold in holds
             ):
                 yield Fact("paced by probe", {"count": len(pods)})
                 return

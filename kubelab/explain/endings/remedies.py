@@ -10,6 +10,7 @@ from kubelab.api.rest import build_url
 from kubelab.explain.endings import forks
 from kubelab.explain.health.problems import Problem, Problems
 from kubelab.explain.records.holds import find_subject
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 # The fork is checked after each of these times. Together they outlast a Lease and a resync.
@@ -35,7 +36,7 @@ def is_helpful(cluster: ClusterLike, problem: Problem) -> bool:
     for seconds in CHECK_SECONDS:
         is_spent = twin.run_until(lambda _: len(twin.trace) >= limit, seconds)
         remaining = Problems(twin).find(problem.subject)
-        if remaining is None or remaining.reason == "missing" or not remaining.is_lasting:
+        if remaining is None or remaining.reason == Reason.MISSING or not remaining.is_lasting:
             return True
         if is_spent:
             break
@@ -102,21 +103,21 @@ def _remove_field(part: str, field: str) -> Remedy:
 
 # How to do what each reason's remedy says, given the fork, the problem and what it holds up.
 REPAIRS: dict[str, Remedy] = {
-    "stopped": _start,
-    "no quorum": _start,
-    "powered off": _power_on,
-    "partitioned": _heal,
+    Reason.STOPPED: _start,
+    Reason.NO_QUORUM: _start,
+    Reason.POWERED_OFF: _power_on,
+    Reason.PARTITIONED: _heal,
 }
 # The others need an API server that can store a change.
 REMEDIES: dict[str, Remedy] = {
     **REPAIRS,
-    "own pod": _allow_one_unavailable,
-    "no class": _create_class,
-    "no volume": _create_volume,
-    "no match": _create_volume,
-    "discovery": _delete_awaited,
-    "cordoned": _remove_field("spec", "unschedulable"),
-    "paused": _remove_field("spec", "paused"),
-    "scheduling gates": _remove_field("spec", "schedulingGates"),
-    "finalizers": _remove_field("metadata", "finalizers"),
+    Reason.OWN_POD: _allow_one_unavailable,
+    Reason.NO_CLASS: _create_class,
+    Reason.NO_VOLUME: _create_volume,
+    Reason.NO_MATCH: _create_volume,
+    Reason.DISCOVERY: _delete_awaited,
+    Reason.CORDONED: _remove_field("spec", "unschedulable"),
+    Reason.PAUSED: _remove_field("spec", "paused"),
+    Reason.SCHEDULING_GATES: _remove_field("spec", "schedulingGates"),
+    Reason.FINALIZERS: _remove_field("metadata", "finalizers"),
 }

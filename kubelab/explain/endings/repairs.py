@@ -18,9 +18,13 @@ from kubelab.explain.health.faults import find_slow_disk, name_component
 from kubelab.explain.health.problems import Problem, Problems, build_problem
 from kubelab.explain.past import split_name
 from kubelab.explain.traffic.probes import DNS_SERVICE
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
-AWAITED_KINDS = {"no volume": "PersistentVolume", "no class": "StorageClass"}
+AWAITED_KINDS: dict[str, str] = {
+    Reason.NO_VOLUME: "PersistentVolume",
+    Reason.NO_CLASS: "StorageClass",
+}
 # The field of a node that each filter reads.
 NODE_FIELDS = {"NodeAffinity": "labels", "TaintToleration": "spec.taints"}
 
@@ -54,11 +58,11 @@ def _could_help(story: Comparison, problem: Problem, written: Subject) -> bool:
     root, obj = problem.root, story.now.find(written)
     if obj is None:
         return False
-    if root.reason == "unschedulable" and written.kind == "Node":
+    if root.reason == Reason.UNSCHEDULABLE and written.kind == "Node":
         plugins = root.hold.values.get("plugins", ()) if root.hold else ()
         fields = tuple(NODE_FIELDS[one] for one in plugins if one in NODE_FIELDS)
         return any(path.startswith(fields) for path in story.list_fields(written))
-    if root.reason == "missing" and written.kind == root.subject.kind:
+    if root.reason == Reason.MISSING and written.kind == root.subject.kind:
         # Either the name or the namespace may be wrong.
         pairs = zip(split_name(written.key), split_name(root.subject.key), strict=True)
         return any(one == other for one, other in pairs)
@@ -100,6 +104,6 @@ def find_first_repair(story: Comparison, ending: Ending) -> Problem | None:
     if problem is None or problem.root.reason not in REPAIRS or problems.hides_causes:
         return None
     # A node's pods return with new addresses, which only the controller manager can publish.
-    needs_manager = problem.root.reason == "powered off" or ending.stalls
+    needs_manager = problem.root.reason == Reason.POWERED_OFF or ending.stalls
     blocker = find_blocker(problems, "controller-manager" if needs_manager else "apiserver")
     return blocker if blocker and blocker.remedy != problem.remedy else None

@@ -15,6 +15,7 @@ from kubelab.explain.endings.record import Fact
 from kubelab.explain.health.inference import get_subject, is_deleted
 from kubelab.explain.index import MAX_SCANNED_EVENTS
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 from kubelab.sim.records.reasons import Decision
 
 
@@ -69,7 +70,7 @@ class Runs:
             since = Fact("since change" if self.app.subject in self.story.before.apps else "so far")
             counts = {"completed": completed, "failed": failed}
             yield Fact(name, {**counts, "since": since, "bound": self._find_bound()})
-        for one in self._list_decisions("delete-old-job")[-1:]:
+        for one in self._list_decisions(DecisionReason.DELETE_OLD_JOB)[-1:]:
             yield Fact("history", one.values)
 
     def _iter_conflicts(self) -> Iterator[Fact]:
@@ -77,11 +78,13 @@ class Runs:
         holds = [one.hold for one in self.story.milestones if one.subject == self.app.subject]
         still_open = self.story.cluster.world.holds.list_open()
         holds += [one for one in still_open if one.subject == self.app.subject]
-        if self._list_decisions("overlap-job"):
+        if self._list_decisions(DecisionReason.OVERLAP_JOB):
             yield Fact("Allow")
-        elif replaced := {one.values["job"] for one in self._list_decisions("replace-job")}:
+        elif replaced := {
+            one.values["job"] for one in self._list_decisions(DecisionReason.REPLACE_JOB)
+        }:
             yield Fact("Replace", {"count": len(replaced), "bound": self._find_bound()})
-        elif any(hold and hold.reason == "Forbid" for hold in holds):
+        elif any(hold and hold.reason == Reason.FORBID for hold in holds):
             yield Fact("Forbid")
 
     def _find_bound(self) -> Fact | None:

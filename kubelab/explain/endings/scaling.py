@@ -11,6 +11,7 @@ from kubelab.explain.health.inference import count_wanted_pods
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.records.holds import list_hold_changes
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 BOUNDS = {"TooManyReplicas": "maximum", "TooFewReplicas": "minimum"}
@@ -71,7 +72,7 @@ def _find_ended_window(story: Comparison, autoscaler: Subject, ns: int) -> int:
     """Return the seconds of a stabilization window that ran out at some time, or 0."""
     for change in list_hold_changes(story.cluster, story.action.id if story.action else 0):
         hold = change.before
-        if hold and (hold.reason, hold.subject) == ("stabilization", autoscaler):
+        if hold and (hold.reason, hold.subject) == (Reason.STABILIZATION, autoscaler):
             if abs(ns - hold.until_ns) <= SECOND and abs(ns - change.ns) <= SECOND:
                 return int(hold.values["seconds"])
     return 0

@@ -23,12 +23,13 @@ from kubelab.explain.health.problems import Problem, Problems
 from kubelab.explain.readers.transitions import list_ready_endpoints
 from kubelab.explain.traffic.packets import list_slices
 from kubelab.sim.links import get_role
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 # The owners that replace a pod which its kubelet cannot confirm to have stopped.
 REPLACING = ("ReplicaSet", "ReplicationController", "Job")
 # The problems of a pod that has no other node to go to.
-NO_ROOM = ("unschedulable", "all nodes down")
+NO_ROOM = (Reason.UNSCHEDULABLE, Reason.ALL_NODES_DOWN)
 SILENCE = Taint(UNREACHABLE, "", "NoExecute")
 
 
@@ -51,7 +52,7 @@ def find_blocker(problems: Problems, role: str) -> Problem | None:
     replicas = [role] if "/" in role else [one for one in names if get_role(one) == role]
     outage = problems.find_outage("etcd") or problems.find_outage() or problems.find_outage(role)
     # A Lease only delays the next leader, and a component that never ran has not failed.
-    if outage is None or outage.reason == "lease" or outages.unstarted:
+    if outage is None or outage.reason == Reason.LEASE or outages.unstarted:
         return None
     if "/" in role and role in outages.stopped:
         return problems.find_outage(role)
@@ -147,7 +148,7 @@ def _find_silence(problems: Problems, node: str) -> Problem | None:
     # A component that has yet to start is not among the faults.
     down = outages.stopped - outages.unstarted
     if f"kernel/{node}" in down:
-        return next(one for one in problems.faults if one.reason == "powered off")
+        return next(one for one in problems.faults if one.reason == Reason.POWERED_OFF)
     stopped = next((one for one in problems.faults if f"kubelet/{node}" in one.names), None)
     if stopped:
         kubelets = [name for name in stopped.names if name.startswith("kubelet/")]
@@ -222,7 +223,7 @@ def _find_app_work(backlog: Backlog, app: App) -> Fact | None:
     if inference.is_unobserved(obj):
         return Fact("no observation", values)
     earlier = backlog.story.find_earlier_problem(app.subject)
-    if earlier and earlier.root.reason in ("refused", "forbidden"):
+    if earlier and earlier.root.reason in (Reason.REFUSED, Reason.FORBIDDEN):
         # The API server would refuse the missing pods anyway.
         return None
     if inference.is_rolling_out(obj) and all(map(is_ready, app.active)):
@@ -295,7 +296,7 @@ def _iter_kubelet_work(backlog: Backlog, component: str) -> Iterator[Work]:
 def _iter_proxy_work(backlog: Backlog, component: str) -> Iterator[Work]:
     node = Subject("Node", component.partition("/")[2])
     for one in backlog.clients.connections:
-        if one.problem and (one.problem.reason, one.problem.subject) == ("stale rules", node):
+        if one.problem and (one.problem.reason, one.problem.subject) == (Reason.STALE_RULES, node):
             if one.is_news or backlog.has_failed:
                 yield Work(one.subject, Fact("no rules", {"node": node.key}))
 

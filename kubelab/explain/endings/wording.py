@@ -47,6 +47,7 @@ from kubelab.explain.traffic.policies import explain_passage
 from kubelab.explain.traffic.probes import DNS_SERVICE
 from kubelab.explain.wording.titles import MAX_REASON_LENGTH, describe_reason, write_title
 from kubelab.sim.interface.plurals import format_count, join_names
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.templates import describe_component, fill_template, truncate_words
 from kubelab.sim.tree import EMPTY, Obj
@@ -59,9 +60,17 @@ MAX_ERROR_PARTS, MAX_SYMPTOM_LENGTH = 2, 90
 # More apps than this are summed up in one sentence.
 MAX_LISTED = 2
 # The links of a chain that add nothing between the symptom and the root cause.
-OBVIOUS = ("node lost", "NotReady", "degraded", "rollout", "no endpoints", "no class", "undecided")
+OBVIOUS = (
+    Reason.NODE_LOST,
+    Reason.NOT_READY,
+    Reason.DEGRADED,
+    Reason.ROLLOUT,
+    Reason.NO_ENDPOINTS,
+    Reason.NO_CLASS,
+    Reason.UNDECIDED,
+)
 # These problems already say what a stopped component would have done.
-SELF_EXPLAINING = ("unobserved", "stale rules")
+SELF_EXPLAINING = (Reason.UNOBSERVED, Reason.STALE_RULES)
 RECOVERIES = ("healed", "recovered", "pod ready again")
 SENTENCE_END = re.compile(r"(?<=\.) (?![^“]*”)")
 SYMPTOMS = {
@@ -96,7 +105,7 @@ def write_label(ending: Ending, *, is_waiting: bool) -> str:
     """Return the name on the time track. `is_waiting` tells whether a timer is still running."""
     is_unfinished = is_waiting or ending.has_problems
     problem = ending.headline.problem
-    if ending.is_failure and problem and problem.reason == "job failed" and not is_waiting:
+    if ending.is_failure and problem and problem.reason == Reason.JOB_FAILED and not is_waiting:
         return FAILED
     # A refusal that leaves nothing wrong or waiting is over.
     if ending.is_failure and (is_unfinished or ending.change.fate is not Fate.REFUSED):
@@ -193,7 +202,7 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
     parts += _iter_failed_nodes(ending)
     others = _join_terminating(_list_other_problems(ending))
     # The failed pods of further apps would crowd out the fault that has evicted them.
-    minor = [one for one in others if one.reason == "left over"][1:]
+    minor = [one for one in others if one.reason == Reason.LEFT_OVER][1:]
     parts += [(Need.DETAIL if one in minor else Need.PROBLEM, one.text) for one in others]
     if ending.has_remedy and ending.headline.problem:
         remedy = ending.headline.problem.remedy
@@ -211,7 +220,7 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
 def _leave_room_for_origin(ending: Ending, error: str) -> str:
     """Shorten the API server's error, so that the source of the refused value fits after it."""
     facts = [one for one in ending.headline.facts if one.name == "value origin"]
-    if ending.root_cause and ending.root_cause.reason == "refused":
+    if ending.root_cause and ending.root_cause.reason == Reason.REFUSED:
         facts += ending.clues
     room = MAX_REASON_LENGTH - len(f". {describe_fact(facts[0])}.") if facts else len(error)
     if len(error) <= room:
@@ -225,8 +234,8 @@ def _is_symptom(ending: Ending) -> bool:
     """Check for an exit or a failing probe, whose cause is the setting or request behind it."""
     return ending.root_cause is not None and ending.root_cause.reason in (
         *EXITS,
-        "probe fails",
-        "probe error",
+        Reason.PROBE_FAILS,
+        Reason.PROBE_ERROR,
     )
 
 
@@ -289,19 +298,19 @@ def _describe_value(name: str, value: object, homes: Homes) -> object:
 def _describe_problem(problem: Problem, homes: Homes, *, is_lasting: bool = False) -> str:
     app = name_app(problem.subject, homes)
     # The pods of such a probe can all be Ready, so their count would say nothing.
-    if problem.root.reason in ("paused", "probe error"):
+    if problem.root.reason in (Reason.PAUSED, Reason.PROBE_ERROR):
         return problem.root.text
-    if problem.reason == "job failed" and problem.cause:
+    if problem.reason == Reason.JOB_FAILED and problem.cause:
         return explain(problem, f"{app} has failed")
-    if problem.reason == "pull failed" and not problem.cause:
+    if problem.reason == Reason.PULL_FAILED and not problem.cause:
         # The outer layers of the runtime's error only repeat the image's name.
         error = shorten_message(str(problem.values.get("message", "")))
         return ": ".join(filter(None, [explain(problem, f"{app} cannot start"), error]))
     if problem.cause and problem.cause.setting and problem.subject.kind == "Pod":
         return f"{app} fails, because {problem.root.brief}"
-    if problem.cause and problem.reason == "probe fails":
+    if problem.cause and problem.reason == Reason.PROBE_FAILS:
         return explain(problem, f"{app} is not Ready")
-    if problem.reason == "degraded" and problem.subject.kind == "Job":
+    if problem.reason == Reason.DEGRADED and problem.subject.kind == "Job":
         return explain(problem, f"{app} is stuck" if is_lasting else "")
     state, has = ("stuck", "is stuck with") if is_lasting else ("incomplete", "has")
     values = {**problem.values, "app": app, "state": state, "has": has}
@@ -373,7 +382,7 @@ def _iter_root_cause(problem: Problem, *, is_told: bool = True) -> Iterator[Sent
 
 def _list_links(problem: Problem) -> list[str]:
     """Return the steps between a symptom and its root cause."""
-    if problem.reason == "job failed" and problem.cause:
+    if problem.reason == Reason.JOB_FAILED and problem.cause:
         return [str(problem.values["message"])]
     if problem.root.setting:
         return []
@@ -439,7 +448,7 @@ def _write_connection_headline(ending: Ending, first: Connection) -> tuple[str, 
     problem, clients = first.problem, ending.clients
     if problem is None:
         return _describe_connections(first, clients.restored), []
-    is_total = first.after is Reach.NONE and problem.reason != "no record"
+    is_total = first.after is Reach.NONE and problem.reason != Reason.NO_RECORD
     if problem.subject == DNS_SERVICE == first.subject and is_total:
         return TEXTS["no DNS"], [(Need.CAUSE, explain(problem)), *_iter_root_cause(problem)]
     title = _describe_connections(first, clients.lost)
@@ -473,7 +482,7 @@ def _describe_connections(first: Connection, others: list[Connection]) -> str:
     pairs = dict.fromkeys((one.client, one.subject) for one in alike)
     services = [service for client, service in pairs if client == first.client]
     if first.subject == DNS_SERVICE:
-        is_answered = first.problem and first.problem.reason == "no record"
+        is_answered = first.problem and first.problem.reason == Reason.NO_RECORD
         services, goal = [DNS_SERVICE], "resolve some names" if is_answered else "resolve names"
     else:
         services = [one for one in services if one != DNS_SERVICE]
@@ -655,19 +664,19 @@ def _list_other_problems(ending: Ending, *earlier: Problem) -> list[Problem]:
     others: list[Problem] = []
     for problem in (*caused, *earlier):
         is_own = problem.values.get("owner", problem.subject) == headline.subject
-        is_covered = problem.reason == "left over" or _is_told(problem, headline.problem)
+        is_covered = problem.reason == Reason.LEFT_OVER or _is_told(problem, headline.problem)
         if headline.problem and is_own and is_covered and not problem.parts:
             continue
         if problem.root.setting and is_system(problem.subject) and _is_among(problem.root, told):
             continue
         # In a task, a rejection is in the scheduler's own words, which name no node.
-        is_named = problem.reason == "cordoned" and not ending.hides_causes
+        is_named = problem.reason == Reason.CORDONED and not ending.hides_causes
         if is_named and any(_blames_cordon(one, problem) for one in told):
             continue
         untold = [one for one in problem.parts or [problem] if not _is_among(one, told)]
         if untold:
             # A pod's problem does not spell out that its own node is NotReady too.
-            is_partial = len(untold) < len(problem.parts) and problem.reason != "NotReady"
+            is_partial = len(untold) < len(problem.parts) and problem.reason != Reason.NOT_READY
             others += untold if is_partial else [problem]
             # The text of a fault does not include its cause.
             told += [problem] if problem.names else problem.chain
@@ -687,7 +696,7 @@ def _join_terminating(problems: list[Problem]) -> list[Problem]:
     """Count the pods of several apps together, if one fault keeps them Terminating."""
     groups: dict[object, list[Problem]] = {}
     for index, one in enumerate(problems):
-        is_alike = one.reason == "unconfirmed" and "pods" in one.values
+        is_alike = one.reason == Reason.UNCONFIRMED and "pods" in one.values
         groups.setdefault((one.values["status"], one.root.brief) if is_alike else index, []).append(
             one
         )
@@ -709,7 +718,11 @@ def _is_among(problem: Problem, others: list[Problem]) -> bool:
     if problem.setting:
         return any(one.setting and one.values == problem.values for one in others)
     # A fault that has cost etcd its quorum also names the other stopped components.
-    reasons = ("stopped", "no quorum") if problem.reason == "stopped" else (problem.reason,)
+    reasons = (
+        (Reason.STOPPED, Reason.NO_QUORUM)
+        if problem.reason == Reason.STOPPED
+        else (problem.reason,)
+    )
     return any(
         one.reason in reasons
         and problem.subject.kind == one.subject.kind

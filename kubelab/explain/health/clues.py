@@ -51,12 +51,13 @@ from kubelab.node.runtime.image_records.known import get_record
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import Event, parse_timestamp
 from kubelab.sim.records.passages import Stage
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 # The reasons for which a container's command and log are the evidence.
-EXITS = ("crash back-off", "restarts", "init container", "failed")
+EXITS = (Reason.CRASH_BACK_OFF, Reason.RESTARTS, Reason.INIT_CONTAINER, Reason.FAILED)
 # The reasons that a missing key leads to, and the fields that refer to keys.
-NEEDS_KEYS = ("cannot start", "mount")
+NEEDS_KEYS = (Reason.CANNOT_START, Reason.MOUNT)
 KEY_FIELDS = {
     "configMapKeyRef": "ConfigMap",
     "configMap": "ConfigMap",
@@ -81,20 +82,20 @@ def list_clues(problems: Problems, root: Problem) -> list[str]:
         return []
     if obj["kind"] == "Pod":
         return list(_iter_pod_clues(problems, root, obj))
-    if root.reason == "no matching pods":
+    if root.reason == Reason.NO_MATCHING_PODS:
         labels = [] if _is_task(problems) else list_near_labels(stored, obj)
         return list_near_pods(stored, obj) or labels
-    if root.reason == "first consumer":
+    if root.reason == Reason.FIRST_CONSUMER:
         return _list_pinned_users(stored, obj)
-    if root.reason == "no volume":
+    if root.reason == Reason.NO_VOLUME:
         volumes = stored.list_kind("PersistentVolume")
         unbound = [one for one in volumes if get(one, "status", "phase") != "Bound"]
         return compare_volumes(obj, unbound)
-    if root.reason == "refused":
+    if root.reason == Reason.REFUSED:
         account = get(obj, "spec", "template", "spec", "serviceAccountName")
         misplaced = _list_misplaced(problems, obj, "ServiceAccount", account)
         return misplaced or _list_value_origins(problems.cluster, root)
-    if root.reason == "no metrics" and (target := get(obj, "spec", "scaleTargetRef")):
+    if root.reason == Reason.NO_METRICS and (target := get(obj, "spec", "scaleTargetRef")):
         return _list_misplaced(problems, obj, target["kind"], target["name"])
     return []
 
@@ -127,26 +128,28 @@ def _iter_pod_clues(problems: Problems, root: Problem, pod: Obj) -> Iterator[str
         yield describe_refusal(refusal, pod)
     if sidecar := describe_sidecar(problems.cluster, root, pod):
         yield sidecar
-    if root.reason == "grace period":
+    if root.reason == Reason.GRACE_PERIOD:
         yield describe_survival(root.values)
-    if root.reason == "unschedulable" and isinstance(obstacle := root.values.get("obstacle"), Obj):
+    if root.reason == Reason.UNSCHEDULABLE and isinstance(
+        obstacle := root.values.get("obstacle"), Obj
+    ):
         yield explain_no_preemption(obstacle)
     if "NodeResourcesFit" in root.plugins:
         yield from list_default_requests(pod)
-    elif root.reason == "forbidden":
+    elif root.reason == Reason.FORBIDDEN:
         yield from list_near_bindings(problems.stored, pod)
     elif root.reason in NEEDS_KEYS and not _is_task(problems):
         for source in list_sources_without_key(problems.stored, pod):
             keys = _list_keys(source)
             names = f"only the key{'s' * bool(keys[1:])} {join_names(keys, MAX_NAMES)}"
             yield f"{source['kind']} {name_of(source)} has {names if keys else 'no keys'}"
-    elif root.reason == "pull failed":
+    elif root.reason == Reason.PULL_FAILED:
         if root.values.get("state") == "ErrImageNeverPull":
             yield "its imagePullPolicy is Never, and the node does not have the image"
         for secret in get(pod, "spec", "imagePullSecrets") or ():
             yield from _list_misplaced(problems, pod, "Secret", secret.get("name"))
     elif container and f"{root.values.get('probe')}Probe" in container:
-        if root.reason == "probe error":
+        if root.reason == Reason.PROBE_ERROR:
             return
         yield from _iter_redirects(problems.cluster, pod, container, root.values["probe"])
         yield from _iter_unreachable_probes(problems.cluster, pod, container, root)
@@ -157,10 +160,10 @@ def _iter_pod_clues(problems: Problems, root: Problem, pod: Obj) -> Iterator[str
 
 def describe_sidecar(cluster: ClusterLike, root: Problem, pod: Obj) -> str:
     """Tell of a server that holds up its pod, because it is not declared as a sidecar."""
-    if root.reason == "other containers" and get(controller_of(pod), "kind") == "Job":
+    if root.reason == Reason.OTHER_CONTAINERS and get(controller_of(pod), "kind") == "Job":
         return "a sidecar belongs under initContainers, with `restartPolicy: Always`"
     # An init container that opens no port may well be waiting for something.
-    if root.reason == "init container" and root.values["goal"] == "finished":
+    if root.reason == Reason.INIT_CONTAINER and root.values["goal"] == "finished":
         ports = _list_open_ports(cluster, pod)
         containers = get(pod, "spec", "initContainers", default=())
         if ports and not any(map(is_sidecar, containers)):
@@ -180,15 +183,15 @@ def find_container_refusal(cluster: ClusterLike, root: Problem, pod: Obj) -> Obj
             command = tuple(get(container, "lifecycle", str(check), "exec", "command", default=()))
         if command:
             refusal = find_refusal(cluster, pod, container["name"], command)
-        elif root.reason != "probe error" and f"{check}Probe" in container:
+        elif root.reason != Reason.PROBE_ERROR and f"{check}Probe" in container:
             refusal = _find_probe_refusal(cluster, pod, container, str(check))
-    elif root.reason == "mount":
+    elif root.reason == Reason.MOUNT:
         refusal = _find_volume_gap(cluster, pod, container, root.values.get("volume"))
     elif root.reason in EXITS or root.values.get("state") == "RunContainerError":
         # A pod that the kubelet has rejected or evicted did not end by itself.
         if not get(pod, "status", "reason"):
             refusal = find_refusal(cluster, pod, container["name"])
-        if root.reason == "init container":
+        if root.reason == Reason.INIT_CONTAINER:
             # It may be waiting for a file that nothing writes here.
             refusal = refusal or find_gap(cluster, pod, container["name"])
     return refusal if isinstance(refusal, Obj) else None
@@ -228,7 +231,7 @@ def describe_limit(problems: Problems, root: Problem) -> str:
 
 def find_source(cluster: ClusterLike, root: Problem, pod: Obj) -> str:
     """Return where a real cluster shows the error of a container: a key of `SOURCES`."""
-    if "probe" in root.values or root.reason == "cannot start":
+    if "probe" in root.values or root.reason == Reason.CANNOT_START:
         return "events"
     container = find_container(pod, root) or Obj()
     _, has_not_started = read_exit_message(cluster, pod, container.get("name", ""))

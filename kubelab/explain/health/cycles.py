@@ -10,6 +10,7 @@ from kubelab.explain.past import split_name
 from kubelab.explain.readers.milestone_kinds import NETWORK, MilestoneKind
 from kubelab.explain.readers.milestones import NEW, Milestone, strip_schedule_time
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Hold, Subject
 
 # The same thing happens to the same object this often, with nothing new in between.
@@ -89,7 +90,10 @@ class CycleDetector:
         if self.repeated or self._failed_pods < self._next_check:
             return self.repeated is not None
         for problem in Problems(cluster).list_all():
-            if problem.reason in ("degraded", "rollout") and problem.root.reason == "failed":
+            if (
+                problem.reason in (Reason.DEGRADED, Reason.ROLLOUT)
+                and problem.root.reason == Reason.FAILED
+            ):
                 return True
         self._next_check = 2 * self._failed_pods
         return False
@@ -109,12 +113,12 @@ class CycleDetector:
         """Check for a wait that others will follow: a CronJob's, or that of a program's loop."""
         if hold is None:
             return False
-        if hold.reason == "program" and hold.since_ns > quiet_ns + MAX_SILENCE_NS:
+        if hold.reason == Reason.PROGRAM and hold.since_ns > quiet_ns + MAX_SILENCE_NS:
             return True
-        if hold.reason == "probe fails" and hold.until_ns > quiet_ns + MAX_SILENCE_NS:
+        if hold.reason == Reason.PROBE_FAILS and hold.until_ns > quiet_ns + MAX_SILENCE_NS:
             # A probe that takes this long to kill a container never leads to a back-off.
             return self._kills[hold.subject] >= MAX_RUNS
-        is_start = hold.reason == "pulling"
+        is_start = hold.reason == Reason.PULLING
         return (
             self._runs[self._cron_jobs.get(hold.subject, hold.subject)] >= MAX_RUNS and not is_start
         )

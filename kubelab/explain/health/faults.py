@@ -17,6 +17,7 @@ from kubelab.explain.sentences import to_lower
 from kubelab.sim.interface.plurals import format_count, get_natural_sort_key, join_names
 from kubelab.sim.kernel import SECOND, Event, World, to_datetime
 from kubelab.sim.links import Links, get_role
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.templates import format_subject
 
@@ -50,7 +51,7 @@ def describe_stopped(names: list[str], outages: Outages) -> Fault:
     labels = join_names(name_component(name, world) for name in names)
     if outages.unstarted.issuperset(names):
         return Fault(
-            subject, "stopped", f"{labels} {'have' if names[1:] else 'has'} not started yet"
+            subject, Reason.STOPPED, f"{labels} {'have' if names[1:] else 'has'} not started yet"
         )
     text = _describe_absence(names, outages)
     # A new member can run only if the host in its peer URL is a name such as etcd-4.
@@ -61,12 +62,12 @@ def describe_stopped(names: list[str], outages: Outages) -> Fault:
     running = {get_role(one) for one in world.components if one not in outages.stopped}
     if outages.voters[1:] and set(names) & set(outages.voters) and outages.lacks_majority():
         text += f", {'so' if set(names) <= set(outages.voters) else 'and'} etcd has no quorum"
-        return Fault(subject, "no quorum", text, remedy, {"names": names})
+        return Fault(subject, Reason.NO_QUORUM, text, remedy, {"names": names})
     # etcd's state has a sentence of its own, which says nothing about the other roles.
     others = roles - {"etcd"} if outages.members[1:] else roles
     if others and others <= REPLICATED_ROLES & running:
         text += f", but {'other replicas are' if names[1:] else 'another replica is'} running"
-    return Fault(subject, "stopped", text, remedy, {"names": names})
+    return Fault(subject, Reason.STOPPED, text, remedy, {"names": names})
 
 
 def _describe_absence(names: list[str], outages: Outages) -> str:
@@ -88,7 +89,7 @@ def describe_partition(outages: Outages, text: str = "") -> Fault:
     names = outages.list_isolated() or outages.groups[0]
     nodes = [name.partition("/")[2] for name in names if name.startswith("kernel/")]
     subject = Subject("Node", nodes[0]) if nodes else Subject(COMPONENT, names[0])
-    return Fault(subject, "partitioned", text, "Heal the network.")
+    return Fault(subject, Reason.PARTITIONED, text, "Heal the network.")
 
 
 def describe_partition_briefly(outages: Outages) -> Fault:
@@ -175,23 +176,25 @@ def iter_faults(
         and (not name.startswith("coredns/") or place in running)
     ]
     if off:
-        yield describe_nodes(off, "powered off", f"Power on {join_names(off)}.")
+        yield describe_nodes(off, Reason.POWERED_OFF, f"Power on {join_names(off)}.")
     if down:
         yield describe_stopped(down, outages)
     if any(outages.groups):
         yield describe_partition(outages, "the network is partitioned" if hides_causes else "")
     for key, reason in stored.moment.find_damage().items() if stored else ():
         text = f"the API server cannot serve {key}, because {reason}"
-        yield Fault(Subject("Key", key), "damaged", text, "Correct or delete it with etcdctl.")
+        yield Fault(Subject("Key", key), Reason.DAMAGED, text, "Correct or delete it with etcdctl.")
     yield from _list_impairments(cluster, event)
     if "runtime/control-plane" in cluster.world.components:
         if index_of(cluster, "fault topics", _get_fault_topic).find_last("expire", event):
             for node, name in inspect_at(cluster, event, _list_expired_certificates):
                 text = f"the {name} certificate on {node} has expired"
-                yield Fault(Subject("Node", node), "expired", text, values={"certificate": name})
+                yield Fault(
+                    Subject("Node", node), Reason.EXPIRED, text, values={"certificate": name}
+                )
     for key, node in outages.list_unlisted_pods(pods):
         text = f"pod {key.partition('/')[2]} runs on {node}, but the API does not list it there"
-        yield Fault(Subject("Node", node), "unlisted", text)
+        yield Fault(Subject("Node", node), Reason.UNLISTED, text)
 
 
 def _list_expired_certificates(world: World) -> list[tuple[str, str]]:
@@ -244,14 +247,14 @@ def _read_impairments(world: World) -> list[Fault]:
         )
         if names
     ]
-    found = [Fault(Subject(COMPONENT, name), "impaired", text) for name, text in texts]
+    found = [Fault(Subject(COMPONENT, name), Reason.IMPAIRED, text) for name, text in texts]
     if slow:
         # A write waits for the slowest disk of the fastest majority.
         voters = find_membership(world, len(world.trace)).voters
         delays = sorted(getattr(members.get(name), "fsync_ns", 0) for name in voters)
         values = {"write_ns": delays[len(delays) // 2]}
         text = f"the disk is slow on {join_names(slow)}"
-        found.append(Fault(Subject(COMPONENT, slow[0]), "impaired", text, values=values))
+        found.append(Fault(Subject(COMPONENT, slow[0]), Reason.IMPAIRED, text, values=values))
     return found
 
 
@@ -282,4 +285,4 @@ def iter_failing_loads(cluster: ClusterLike, event: int) -> Iterator[Fault]:
             if is_recent and not list_later_changes(cluster, load, last, event):
                 total = format_count(last.requests, "request")
                 text = f"{failed:,} of {total} to {load.spec.url} failed in the last second"
-                yield Fault(Subject("", load.name), "requests fail", text)
+                yield Fault(Subject("", load.name), Reason.REQUESTS_FAIL, text)

@@ -34,6 +34,7 @@ from kubelab.explain.readers import transitions
 from kubelab.explain.readers.milestones import is_well_formed
 from kubelab.explain.records.holds import find_subject
 from kubelab.sim.kernel import SECOND, parse_timestamp
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 # The reasons of the Events that say why a pod's containers cannot be created.
@@ -230,14 +231,20 @@ def infer(stored: Stored, obj: Obj) -> Inference | None:
             return None
         matching = stored.list_pods(obj)
         if pods := [pod for pod in matching if not _is_unwanted(stored, pod)]:
-            return Inference("no endpoints", on=get_subject(next(filter(is_active, pods), pods[0])))
+            return Inference(
+                Reason.NO_ENDPOINTS, on=get_subject(next(filter(is_active, pods), pods[0]))
+            )
         text = ",".join(f"{key}={value}" for key, value in selector.items())
-        return Inference("pods deleted" if matching else "no matching pods", {"selector": text})
+        return Inference(
+            Reason.PODS_DELETED if matching else Reason.NO_MATCHING_PODS, {"selector": text}
+        )
     for row in (get_condition(obj, "ScalingActive"), get_condition(obj, "AbleToScale")):
         if row.get("status") == "False":
-            return Inference("no metrics", {"message": get_message(row)})
+            return Inference(Reason.NO_METRICS, {"message": get_message(row)})
     if kind == "APIService" and not is_true(obj.get("status"), "Available"):
-        return Inference("unavailable", {"message": get_message(get_condition(obj, "Available"))})
+        return Inference(
+            Reason.UNAVAILABLE, {"message": get_message(get_condition(obj, "Available"))}
+        )
     return None
 
 
@@ -245,12 +252,12 @@ def _infer_deletion(stored: Stored, obj: Obj) -> Inference:
     is_due = stored.now_ns >= parse_timestamp(obj["metadata"]["deletionTimestamp"])
     if is_due and (finalizers := get(obj, "metadata", "finalizers")):
         if custom := list_custom_finalizers(obj):
-            return Inference("finalizers", {"finalizers": custom})
-        return Inference("built-in finalizer", {"finalizers": finalizers})
+            return Inference(Reason.FINALIZERS, {"finalizers": custom})
+        return Inference(Reason.BUILT_IN_FINALIZER, {"finalizers": finalizers})
     for row in get(obj, "status", "conditions") or () if obj["kind"] == "Namespace" else ():
         if row.get("status") == "True":
-            return Inference("not emptied", {"message": get_message(row)})
-    return Inference("terminating")
+            return Inference(Reason.NOT_EMPTIED, {"message": get_message(row)})
+    return Inference(Reason.TERMINATING)
 
 
 def _infer_node(node: Obj) -> Inference | None:
@@ -258,27 +265,27 @@ def _infer_node(node: Obj) -> Inference | None:
         ready = get_condition(node, "Ready")
         is_silent = ready.get("status") != "False"
         message = "its kubelet has stopped reporting" if is_silent else get_message(ready)
-        return Inference("NotReady", {"message": message})
+        return Inference(Reason.NOT_READY, {"message": message})
     for condition in (*transitions.PRESSURES, "NetworkUnavailable"):
         if is_true(node.get("status"), condition):
-            return Inference("under pressure", {"condition": condition})
-    return Inference("cordoned") if get(node, "spec", "unschedulable") else None
+            return Inference(Reason.UNDER_PRESSURE, {"condition": condition})
+    return Inference(Reason.CORDONED) if get(node, "spec", "unschedulable") else None
 
 
 def _infer_claim(stored: Stored, claim: Obj) -> Inference:
     if get(claim, "status", "phase") == "Lost":
-        return Inference("lost", {"volume": get(claim, "spec", "volumeName")})
+        return Inference(Reason.LOST, {"volume": get(claim, "spec", "volumeName")})
     if not (name := get(claim, "spec", "storageClassName")):
-        return Inference("no volume")
+        return Inference(Reason.NO_VOLUME)
     row = next((one for one in stored.list_kind("StorageClass") if name_of(one) == name), None)
     is_placed = get(claim, "metadata", "annotations", "volume.kubernetes.io/selected-node")
     if get(row, "volumeBindingMode") == "WaitForFirstConsumer" and not is_placed:
-        return Inference("first consumer")
+        return Inference(Reason.FIRST_CONSUMER)
     if mismatches := explain_mismatches(claim, stored.list_kind("PersistentVolume"), row):
-        return Inference("no match", {"message": mismatches})
+        return Inference(Reason.NO_MATCH, {"message": mismatches})
     if row is None:
-        return Inference("no class", on=Subject("StorageClass", name))
-    return Inference("provisioner", {"provisioner": row.get("provisioner")})
+        return Inference(Reason.NO_CLASS, on=Subject("StorageClass", name))
+    return Inference(Reason.PROVISIONER, {"provisioner": row.get("provisioner")})
 
 
 def _infer_pod(stored: Stored, pod: Obj) -> Inference | None:
@@ -293,7 +300,7 @@ def _infer_pod(stored: Stored, pod: Obj) -> Inference | None:
         ]
         message = get_message(pod.get("status")) or next(iter(exits), "no reason was reported")
         state = get(pod, "status", "reason") or "Failed"
-        return Inference("failed", {"state": state, "message": message})
+        return Inference(Reason.FAILED, {"state": state, "message": message})
     if not get(pod, "spec", "nodeName"):
         return _infer_unscheduled(stored, pod)
     for status in statuses:
@@ -305,19 +312,19 @@ def _infer_pod(stored: Stored, pod: Obj) -> Inference | None:
         return _infer_pending(stored, pod)
     ready = get_condition(pod, "Ready")
     if ready.get("reason") == "ReadinessGatesNotReady":
-        return Inference("readiness gates", {"message": get_message(ready)})
+        return Inference(Reason.READINESS_GATES, {"message": get_message(ready)})
     for probe in ("readiness", "startup"):
         if message := find_probe_failure(stored, pod, probe):
-            return Inference("probe fails", {"probe": probe, "message": message})
-    return Inference("starting")
+            return Inference(Reason.PROBE_FAILS, {"probe": probe, "message": message})
+    return Inference(Reason.STARTING)
 
 
 def _infer_unscheduled(stored: Stored, pod: Obj) -> Inference:
     if gates := get(pod, "spec", "schedulingGates"):
-        return Inference("scheduling gates", {"gates": [gate["name"] for gate in gates]})
+        return Inference(Reason.SCHEDULING_GATES, {"gates": [gate["name"] for gate in gates]})
     if not (message := transitions.explain_unschedulable(pod)):
         scheduler = get(pod, "spec", "schedulerName", default="default-scheduler")
-        reason = "undecided" if scheduler == "default-scheduler" else "other scheduler"
+        reason = Reason.UNDECIDED if scheduler == "default-scheduler" else Reason.OTHER_SCHEDULER
         return Inference(reason, {"scheduler": scheduler})
     keys = [
         f"{namespace_of(pod)}/{get(volume, 'persistentVolumeClaim', 'claimName')}"
@@ -336,10 +343,12 @@ def _infer_unscheduled(stored: Stored, pod: Obj) -> Inference:
 def _infer_pending(stored: Stored, pod: Obj) -> Inference:
     for status in get(pod, "status", "initContainerStatuses") or ():
         if get(status, "state", "running") and not status.get("ready"):
-            return Inference("init container", {"container": status["name"], "goal": "finished"})
+            return Inference(
+                Reason.INIT_CONTAINER, {"container": status["name"], "goal": "finished"}
+            )
     if event := stored.find_event(pod, SETUP_FAILURES):
-        return Inference("no setup", {"message": get_message(event)})
-    return Inference("starting")
+        return Inference(Reason.NO_SETUP, {"message": get_message(event)})
+    return Inference(Reason.STARTING)
 
 
 def _infer_container(stored: Stored, pod: Obj, status: Obj) -> Inference | None:
@@ -351,9 +360,9 @@ def _infer_container(stored: Stored, pod: Obj, status: Obj) -> Inference | None:
         if not status.get("containerID"):
             # The status names the image that failed, even if the spec has been corrected since.
             image = status.get("image") or image
-        return Inference("pull failed", {**values, "image": image})
+        return Inference(Reason.PULL_FAILED, {**values, "image": image})
     if state not in ("", "CrashLoopBackOff", *transitions.STARTING_REASONS):
-        return Inference("cannot start", values)
+        return Inference(Reason.CANNOT_START, values)
     ended = get(status, "state", "terminated") or get(status, "lastState", "terminated")
     if not ended or (status.get("ready") and not get(status, "state", "running")):
         return None
@@ -369,14 +378,14 @@ def _infer_container(stored: Stored, pod: Obj, status: Obj) -> Inference | None:
         kill = stored.find_event(pod, ("Killing",), f" {status['name']} failed {probe} probe")
         if kill and _get_event_time(kill) >= str(ended.get("startedAt")):
             message = find_probe_failure(stored, pod, probe) or "no details were reported"
-            return Inference("probe kills", {**values, "probe": probe, "message": message})
+            return Inference(Reason.PROBE_KILLS, {**values, "probe": probe, "message": message})
     is_loop = status.get("restartCount") and get(pod, "spec", "restartPolicy") == "Always"
     if not (state or started or is_loop or ended.get("exitCode")):
         return None
     values |= {"exit_code": ended.get("exitCode"), "exit_reason": ended.get("reason")}
     if not started:
-        return Inference("crash back-off", values)
-    return Inference("restarts", {**values, "may_recur": _may_recur(stored, started, ended)})
+        return Inference(Reason.CRASH_BACK_OFF, values)
+    return Inference(Reason.RESTARTS, {**values, "may_recur": _may_recur(stored, started, ended)})
 
 
 def _may_recur(stored: Stored, started: str, ended: Obj) -> bool:
@@ -403,7 +412,7 @@ def infer_refusal(stored: Stored, owner: Obj) -> Inference | None:
     message = transitions.get_replica_failure(owner)
     if not message and event and event["reason"] == "FailedCreate":
         message = get_message(event).rpartition(" is forbidden: ")[2]
-    return Inference("refused", {"message": message}) if message else None
+    return Inference(Reason.REFUSED, {"message": message}) if message else None
 
 
 def find_selected_workload(stored: Stored, service: Obj) -> Obj | None:

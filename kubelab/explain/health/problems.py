@@ -37,123 +37,140 @@ from kubelab.explain.records.holds import fill_hold_text, find_subject, get_reas
 from kubelab.explain.records.origins import find_refused_request
 from kubelab.explain.records.outages import Outages
 from kubelab.explain.records.secrets import mask_secrets
-from kubelab.explain.records.settings import SETTING, Settings
+from kubelab.explain.records.settings import Settings
 from kubelab.explain.sentences import shorten_message
 from kubelab.sim.interface.plurals import get_natural_sort_key, join_names
 from kubelab.sim.links import get_role
 from kubelab.sim.records.differences import Difference
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Hold, Subject
 
 WORKLOADS = ("Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "ReplicationController", "Job")
 # The states that are no component's hold. The texts are templates, as in `hold_reasons.py`.
-STATES = {
-    "missing": "{subject} does not exist",
-    "unregistered": "{subject} does not exist, and its kubelet registers it only when it starts",
-    "degraded": "{subject} has {count} of {wanted:pod} {health}",
-    "rollout": "the rollout of {subject} is incomplete",
-    "unobserved": "no controller has acted on the latest change to {subject}",
-    "not created": "{subject} has {count} of its {wanted:pod}, and no reason was recorded",
-    "retry due": "{subject} is only waiting to retry creating pods",
-    "job failed": "{subject} has failed: {message:…}",
-    "job ending": "{subject} cannot finish while {on} is terminating",
-    "own pod": "{on} is in the way, and is kept until the new pod is Ready",
-    "failed": "{subject} has failed ({state}): {message:…}",
-    "undecided": "the scheduler has not placed {subject} yet",
-    "no choice": "the scheduler chose no node for {subject}: {message:…}",
-    "other scheduler": "{subject} waits for {scheduler}, which has made no decision",
-    "starting": "{subject} is not Ready yet",
-    "no setup": "{subject} cannot be set up: {message:…}",
-    "probe kills": "the kubelet keeps killing container {container} of {subject}, because its "
+STATES: dict[str, str] = {
+    Reason.MISSING: "{subject} does not exist",
+    Reason.UNREGISTERED: "{subject} does not exist, and its kubelet registers it only when it "
+    "starts",
+    Reason.DEGRADED: "{subject} has {count} of {wanted:pod} {health}",
+    Reason.ROLLOUT: "the rollout of {subject} is incomplete",
+    Reason.UNOBSERVED: "no controller has acted on the latest change to {subject}",
+    Reason.NOT_CREATED: "{subject} has {count} of its {wanted:pod}, and no reason was recorded",
+    Reason.RETRY_DUE: "{subject} is only waiting to retry creating pods",
+    Reason.JOB_FAILED: "{subject} has failed: {message:…}",
+    Reason.JOB_ENDING: "{subject} cannot finish while {on} is terminating",
+    Reason.OWN_POD: "{on} is in the way, and is kept until the new pod is Ready",
+    Reason.FAILED: "{subject} has failed ({state}): {message:…}",
+    Reason.UNDECIDED: "the scheduler has not placed {subject} yet",
+    Reason.NO_CHOICE: "the scheduler chose no node for {subject}: {message:…}",
+    Reason.OTHER_SCHEDULER: "{subject} waits for {scheduler}, which has made no decision",
+    Reason.STARTING: "{subject} is not Ready yet",
+    Reason.NO_SETUP: "{subject} cannot be set up: {message:…}",
+    Reason.PROBE_KILLS: "the kubelet keeps killing container {container} of {subject}, because its "
     "{probe} probe fails: {message:…}",
-    "hook kills": "the kubelet keeps killing container {container} of {subject}, because its "
+    Reason.HOOK_KILLS: "the kubelet keeps killing container {container} of {subject}, because its "
     "postStart hook fails: {message:…}",
-    "restarts": "container {container} of {subject} has restarted repeatedly, most recently after "
-    "exit code {exit_code}",
-    "terminating": "{subject} is terminating",
-    "unconfirmed": "{subject} stays Terminating until its kubelet confirms that it has stopped",
-    "node lost": "{subject} is on a node that cannot run it or report on it",
-    "not emptied": "{subject} is not removed: {message:…}",
-    "no endpoints": "{subject} has no ready endpoints",
-    "pods deleted": "{subject} has no ready endpoints, because its pods have been deleted",
-    "unavailable": "{subject} is unavailable: {message:…}",
-    "lost": "{subject} has lost its volume {volume}",
-    "NotReady": "{subject} is NotReady: {message:…}",
-    "under pressure": "{subject} is under {condition}",
-    "cordoned": "{subject} is cordoned",
+    Reason.RESTARTS: "container {container} of {subject} has restarted repeatedly, most "
+    "recently after exit code {exit_code}",
+    Reason.TERMINATING: "{subject} is terminating",
+    Reason.UNCONFIRMED: "{subject} stays Terminating until its kubelet confirms that it has "
+    "stopped",
+    Reason.NODE_LOST: "{subject} is on a node that cannot run it or report on it",
+    Reason.NOT_EMPTIED: "{subject} is not removed: {message:…}",
+    Reason.NO_ENDPOINTS: "{subject} has no ready endpoints",
+    Reason.PODS_DELETED: "{subject} has no ready endpoints, because its pods have been deleted",
+    Reason.UNAVAILABLE: "{subject} is unavailable: {message:…}",
+    Reason.LOST: "{subject} has lost its volume {volume}",
+    Reason.NOT_READY: "{subject} is NotReady: {message:…}",
+    Reason.UNDER_PRESSURE: "{subject} is under {condition}",
+    Reason.CORDONED: "{subject} is cordoned",
 }
 # Shorter sentences, to follow "because" where the subject has been named.
-BRIEFS = {
-    "pull failed": "{image} cannot be pulled",
-    "cannot start": "container {container} cannot start: {message:…}",
-    "crash back-off": "container {container} keeps exiting with code {exit_code}",
+BRIEFS: dict[str, str] = {
+    Reason.PULL_FAILED: "{image} cannot be pulled",
+    Reason.CANNOT_START: "container {container} cannot start: {message:…}",
+    Reason.CRASH_BACK_OFF: "container {container} keeps exiting with code {exit_code}",
     "out of memory": "container {container} keeps running out of memory (OOMKilled)",
     "slow start": "its program is still starting",
-    "probe fails": "the {probe} probe fails: {message:…}",
-    "probe error": "the {probe} probe cannot run: {message:…}",
-    "probe kills": "the {probe} probe keeps failing ({message:…}), so the kubelet keeps killing "
-    "container {container}",
-    "hook kills": "the postStart hook keeps failing, so the kubelet keeps killing container "
+    Reason.PROBE_FAILS: "the {probe} probe fails: {message:…}",
+    Reason.PROBE_ERROR: "the {probe} probe cannot run: {message:…}",
+    Reason.PROBE_KILLS: "the {probe} probe keeps failing ({message:…}), so the kubelet keeps "
+    "killing container {container}",
+    Reason.HOOK_KILLS: "the postStart hook keeps failing, so the kubelet keeps killing container "
     "{container}",
-    "init container": "the init container {container} has not {goal}",
-    "unschedulable": "no node fits: {message:…}",
-    "no choice": "the scheduler chose no node: {message:…}",
-    "scheduler error": "the scheduler failed: {message:…}",
-    "mount": "volume {volume} cannot be mounted: {message:…}",
-    "refused": "the API server refuses: {message:…}",
-    "forbidden": "the API server refuses its requests: {message:…}",
-    "no matching pods": "no pod matches {selector}",
-    "pods deleted": "every pod that matches {selector} has been deleted",
-    "failed": "{message:…}",
-    "NotReady": "{subject} is NotReady",
+    Reason.INIT_CONTAINER: "the init container {container} has not {goal}",
+    Reason.UNSCHEDULABLE: "no node fits: {message:…}",
+    Reason.NO_CHOICE: "the scheduler chose no node: {message:…}",
+    Reason.SCHEDULER_ERROR: "the scheduler failed: {message:…}",
+    Reason.MOUNT: "volume {volume} cannot be mounted: {message:…}",
+    Reason.REFUSED: "the API server refuses: {message:…}",
+    Reason.FORBIDDEN: "the API server refuses its requests: {message:…}",
+    Reason.NO_MATCHING_PODS: "no pod matches {selector}",
+    Reason.PODS_DELETED: "every pod that matches {selector} has been deleted",
+    Reason.FAILED: "{message:…}",
+    Reason.NOT_READY: "{subject} is NotReady",
 }
-REMEDIES = {
-    "own pod": "Set maxUnavailable to 1.",
-    "cordoned": "Uncordon {subject}.",
+REMEDIES: dict[str, str] = {
+    Reason.OWN_POD: "Set maxUnavailable to 1.",
+    Reason.CORDONED: "Uncordon {subject}.",
 }
 # The reasons that end by themselves although they have no time, and those that do not despite one.
-PASSING = {"pulling", "hook", "load balancer", "volume binding", "provisioning", "retry due"}
-PASSING |= {"undecided", "starting", "terminating", "restarts", "unobserved", "not created"}
-LASTING = ("probe fails", "probe error", "probe kills")
+PASSING = {
+    Reason.PULLING,
+    Reason.HOOK,
+    Reason.LOAD_BALANCER,
+    Reason.VOLUME_BINDING,
+    Reason.PROVISIONING,
+    Reason.RETRY_DUE,
+}
+PASSING |= {
+    Reason.UNDECIDED,
+    Reason.STARTING,
+    Reason.TERMINATING,
+    Reason.RESTARTS,
+    Reason.UNOBSERVED,
+    Reason.NOT_CREATED,
+}
+LASTING = (Reason.PROBE_FAILS, Reason.PROBE_ERROR, Reason.PROBE_KILLS)
 # The holds that a pod can have although it is Ready.
-UNREPORTED = ("forbidden", "probe error")
+UNREPORTED = (Reason.FORBIDDEN, Reason.PROBE_ERROR)
 # The reasons that are only one phase of another. A crash loop's container runs now and then.
-PHASES = {"restarts": "crash back-off"}
+PHASES: dict[str, str] = {Reason.RESTARTS: Reason.CRASH_BACK_OFF}
 # What a container goes through after a kill, and on the way to any restart.
-AFTER_KILL = ("crash back-off", "restarts", "probe kills")
-RESTARTING = ("grace period", "pulling", "probe delay", "starting")
+AFTER_KILL = (Reason.CRASH_BACK_OFF, Reason.RESTARTS, Reason.PROBE_KILLS)
+RESTARTING = (Reason.GRACE_PERIOD, Reason.PULLING, Reason.PROBE_DELAY, Reason.STARTING)
 # The reasons whose cause lies within a container's program.
 IN_PROGRAM = (
-    "crash back-off",
-    "restarts",
-    "init container",
-    "probe fails",
-    "probe kills",
-    "hook kills",
-    "failed",
+    Reason.CRASH_BACK_OFF,
+    Reason.RESTARTS,
+    Reason.INIT_CONTAINER,
+    Reason.PROBE_FAILS,
+    Reason.PROBE_KILLS,
+    Reason.HOOK_KILLS,
+    Reason.FAILED,
 )
 # These are stored facts, to which no component could add a reason.
 FACTS = (
-    "missing",
-    "unregistered",
-    "pods deleted",
-    "failed",
-    "job failed",
-    "cordoned",
-    "unavailable",
-    "under pressure",
+    Reason.MISSING,
+    Reason.UNREGISTERED,
+    Reason.PODS_DELETED,
+    Reason.FAILED,
+    Reason.JOB_FAILED,
+    Reason.CORDONED,
+    Reason.UNAVAILABLE,
+    Reason.UNDER_PRESSURE,
 )
 # What a user has switched off on purpose.
 SWITCHES = (
-    ("Deployment", "paused", "the rollout of {} is paused"),
-    ("Job", "suspend", "Job {} is suspended"),
+    ("Deployment", Reason.PAUSED, "the rollout of {} is paused"),
+    ("Job", Reason.SUSPEND, "Job {} is suspended"),
 )
 # The holds on a pod that only delay the remedy for its node's problem.
-NODE_HOLDS = ("toleration", "node deleted")
+NODE_HOLDS = (Reason.TOLERATION, Reason.NODE_DELETED)
 # The reasons that an unusable CNI file leads to.
-NEEDS_NETWORK = ("no setup", "sandbox")
+NEEDS_NETWORK = (Reason.NO_SETUP, Reason.SANDBOX)
 # A request can wait for two fsyncs, which then come close to the timeouts of the control plane.
 HARMFUL_FSYNC_SECONDS = 2
-PODLESS = ("no matching pods", "pods deleted")
+PODLESS = (Reason.NO_MATCHING_PODS, Reason.PODS_DELETED)
 HOST_PORT, ANTI_AFFINITY = "host port", "anti-affinity rule"
 
 
@@ -233,7 +250,7 @@ class Problem(NamedTuple):
     @property
     def is_fault(self) -> bool:
         """Whether it is a partition, or a fault of some nodes or components."""
-        return bool(self.names) or self.reason == "partitioned"
+        return bool(self.names) or self.reason == Reason.PARTITIONED
 
     @property
     def names(self) -> list[str]:
@@ -260,7 +277,7 @@ def blame_setting(setting: Difference, detail: str = "") -> Problem:
     subject = Subject(COMPONENT, settings.get_component(setting.component, setting.node))
     if setting.error and not setting.error.startswith(setting.file):
         detail = f"The error is: {setting.error}"
-    problem = build_problem(subject, SETTING, settings.describe_setting(setting), detail)
+    problem = build_problem(subject, Reason.SETTING, settings.describe_setting(setting), detail)
     return problem._replace(setting=setting, values={"file": setting.file, "name": setting.setting})
 
 
@@ -273,7 +290,7 @@ def _from_hold(hold: Hold, cause: Problem | None = None) -> Problem:
     """Put a hold into words. One without a holder is an inference."""
     row, reason = get_reason(hold), hold.reason
     sentence = row.sentence if reason in HOLD_REASONS else STATES.get(reason, row.sentence)
-    is_oom = hold.values.get("exit_reason") == "OOMKilled" and reason == "crash back-off"
+    is_oom = hold.values.get("exit_reason") == "OOMKilled" and reason == Reason.CRASH_BACK_OFF
     brief = BRIEFS.get("out of memory" if is_oom else reason, sentence)
     remedy = REMEDIES.get(reason, row.remedy)
     short = Obj({**hold.values, "message": shorten_message(str(hold.values.get("message")))})
@@ -356,9 +373,9 @@ class Problems:
         for node in self.stored.list_kind("Node") if self.has_api else ():
             name = name_of(node)
             if not is_ready(node) and f"kernel/{name}" not in self.outages.stopped:
-                states["NotReady"].append(name)
+                states[Reason.NOT_READY].append(name)
             if get(node, "spec", "unschedulable"):
-                states["cordoned"].append(name)
+                states[Reason.CORDONED].append(name)
             for condition in transitions.PRESSURES:
                 if is_true(node.get("status"), condition):
                     states[f"under {condition}"].append(name)
@@ -415,15 +432,19 @@ class Problems:
                     return _from_fault(cut)
                 return self.blame_partition(self._describe_symptom_of_cut(running[0]))
         for fault in self.faults:
-            if fault.reason == "expired" and fault.values["certificate"] == "apiserver":
+            if fault.reason == Reason.EXPIRED and fault.values["certificate"] == "apiserver":
                 return fault
         for group in (running, outages.servers, outages.members):
             failures = list(filter(None, map(self.settings.find_failure, group)))
             if failures and len(failures) == len(group):
                 text = f"{faults.name_component(group[0], self.cluster.world)} does not work"
                 cause = blame_setting(failures[0])
-                return build_problem(Subject(COMPONENT, group[0]), "failing", text, cause=cause)
-        leases = (one for holds in self.holds.values() for one in holds if one.reason == "lease")
+                return build_problem(
+                    Subject(COMPONENT, group[0]), Reason.FAILING, text, cause=cause
+                )
+        leases = (
+            one for holds in self.holds.values() for one in holds if one.reason == Reason.LEASE
+        )
         return next((_from_hold(one) for one in leases if one.holder in running), None)
 
     def blame_partition(self, symptom: str = "") -> Problem:
@@ -458,7 +479,7 @@ class Problems:
                 # While the API server is down, the stored status is out of date.
                 state, hold = inference.infer(self.stored, pod), self._choose_hold(pod)
                 problem = self._find_kill(pod, state)
-                if state and state.reason == "failed":
+                if state and state.reason == Reason.FAILED:
                     problem = _from_state(get_subject(pod), state)
                 elif hold and not problem:
                     problem = _from_hold(hold)
@@ -467,13 +488,16 @@ class Problems:
                 problem = self._add_slow_disk(self._add_setting(pod, problem))
                 # A readiness probe also fails while the API server or etcd is down.
                 is_echo = (
-                    problem.root.reason == "probe fails"
+                    problem.root.reason == Reason.PROBE_FAILS
                     and self.outages.stopped.intersection(
                         self.outages.servers + self.outages.members
                     )
                 )
                 if problem.is_lasting and not is_echo:
-                    if problem.root.reason == "probe fails" and get_role(component) == "scheduler":
+                    if (
+                        problem.root.reason == Reason.PROBE_FAILS
+                        and get_role(component) == "scheduler"
+                    ):
                         problem = problem._replace(cause=self._find_sync_failure(component, pod))
                     problems[component] = problem
         return problems
@@ -507,7 +531,7 @@ class Problems:
             component = f"kubelet/{node}"
         else:
             component = settings.get_pod_component(obj)
-        if problem.reason in (*IN_PROGRAM, *NEEDS_NETWORK, "pull failed", "cannot start"):
+        if problem.reason in (*IN_PROGRAM, *NEEDS_NETWORK, Reason.PULL_FAILED, Reason.CANNOT_START):
             # An API server exits if it cannot reach etcd.
             needed = (
                 [settings.get_component("etcd", node)] if component in self.outages.servers else []
@@ -574,8 +598,8 @@ class Problems:
                 if is_stuck and (is_own or subject.kind not in (*kinds, "Node", "Lease", "")):
                     if is_own or find_subject(self.stored.moment, subject):
                         problem = self._follow(hold)
-                        if is_own and hold.reason == "refused":
-                            problem = _from_hold(hold._replace(reason="retry"), problem)
+                        if is_own and hold.reason == Reason.REFUSED:
+                            problem = _from_hold(hold._replace(reason=Reason.RETRY), problem)
                         problems.append(problem)
                         break
         return problems
@@ -590,10 +614,10 @@ class Problems:
             kubelet = f"kubelet/{subject.key}"
             if subject.kind == "Node" and kubelet in self.cluster.world.components:
                 if kubelet not in self.outages.stopped and not self.find_outage(kubelet):
-                    return _from_state(subject, Inference("unregistered"))._replace(
-                        reason="missing"
+                    return _from_state(subject, Inference(Reason.UNREGISTERED))._replace(
+                        reason=Reason.MISSING
                     )
-            problem = _from_state(subject, Inference("missing"))
+            problem = _from_state(subject, Inference(Reason.MISSING))
             if place := self.locate_missing(subject):
                 name = name_subject(subject._replace(key=split_name(subject.key)[1]))
                 text = f"{name} does not exist{place}"
@@ -606,7 +630,12 @@ class Problems:
             if own := self.static_pod_problems.get(settings.get_pod_component(obj)):
                 return own
         problem = self._find_symptom(obj)
-        if problem and problem.reason == "restarts" and settings.is_static(obj) and is_ready(obj):
+        if (
+            problem
+            and problem.reason == Reason.RESTARTS
+            and settings.is_static(obj)
+            and is_ready(obj)
+        ):
             # A control plane component runs only after it has passed its checks at startup.
             if settings.get_pod_component(obj) not in ("", *self.outages.stopped):
                 return None
@@ -617,7 +646,7 @@ class Problems:
     def _add_stopped_server(self, pod: Obj, problem: Problem) -> Problem:
         """Continue a failing probe to the fault that has stopped CoreDNS inside its container."""
         server = f"coredns/{name_of(pod)}"
-        if problem.reason != "probe fails" or problem.cause or self.hides_causes:
+        if problem.reason != Reason.PROBE_FAILS or problem.cause or self.hides_causes:
             return problem
         if server not in self.outages.stopped:
             return problem
@@ -642,18 +671,18 @@ class Problems:
             # A status or an Event can quote a command line or its output.
             masked = mask_secrets(self.cluster, obj, str(message))
             state = state._replace(values={**state.values, "message": masked})
-        if state and state.reason == "probe kills":
+        if state and state.reason == Reason.PROBE_KILLS:
             # If the kubelet has restarted since the kill, only its Events remember.
             return _from_state(subject, state)
         # A hold can outlast the state that it explains by the time that a watch event takes.
         is_in_status = kind in ("Pod", "PersistentVolumeClaim")
         if hold and (state or not is_in_status or hold.reason in UNREPORTED):
-            if state is None or state.reason != "failed":
+            if state is None or state.reason != Reason.FAILED:
                 return self._follow(hold)
         if state is None:
             return None
         cause = self.find(state.on) if state.on else None
-        if state.reason == "undecided":
+        if state.reason == Reason.UNDECIDED:
             cause = self.find_outage("scheduler")
         elif kind != "Pod" and cause is None:
             cause = self.find_outage("controller-manager")
@@ -679,8 +708,8 @@ class Problems:
         return min(
             holds,
             key=lambda one: (
-                one.reason == "retry",
-                one.reason != "forbidden",
+                one.reason == Reason.RETRY,
+                one.reason != Reason.FORBIDDEN,
                 not get_reason(one).is_retry,
                 not one.on,
                 one.reason not in LASTING,
@@ -689,20 +718,24 @@ class Problems:
         )
 
     def _follow(self, hold: Hold) -> Problem:
-        if hold.reason == "refused" and self._has_quota_room(hold):
-            return _from_hold(hold._replace(reason="retry due"))
-        if hold.reason in ("unschedulable", "refused", "forbidden"):
+        if hold.reason == Reason.REFUSED and self._has_quota_room(hold):
+            return _from_hold(hold._replace(reason=Reason.RETRY_DUE))
+        if hold.reason in (Reason.UNSCHEDULABLE, Reason.REFUSED, Reason.FORBIDDEN):
             message = str(hold.values.get("message")).rpartition(" is forbidden: ")[2]
-            if hold.reason == "unschedulable":
+            if hold.reason == Reason.UNSCHEDULABLE:
                 message = message.split(". ")[0].split("available: ")[-1]
             hold = hold._replace(values=Obj({**hold.values, "message": message}))
         problem = _from_hold(hold, self.find(hold.on) if hold.on else None)
-        if hold.reason == "mount" and not problem.cause and not self.hides_causes:
+        if hold.reason == Reason.MOUNT and not problem.cause and not self.hides_causes:
             # The kubelet only sees that the volume is not attached. The controller knows why.
             for other in self.holds.get(hold.subject, ()):
-                if other.reason == "attached elsewhere":
+                if other.reason == Reason.ATTACHED_ELSEWHERE:
                     return problem._replace(cause=self._follow(other))
-        if hold.reason == "unschedulable" and hold.values.get("tally") and not self.hides_causes:
+        if (
+            hold.reason == Reason.UNSCHEDULABLE
+            and hold.values.get("tally")
+            and not self.hides_causes
+        ):
             # A task keeps to the scheduler's own message, which names no label, taint or amount.
             pod, tally = find_subject(self.stored.moment, hold.subject), hold.values["tally"]
             if pod:
@@ -710,7 +743,7 @@ class Problems:
             nodes = summarize_tally(tally, get(pod, "spec", default=Obj()))
             text = f"no node fits {name_subject(hold.subject)}: {nodes}"
             return problem._replace(text=text, brief=f"no node fits: {nodes}")
-        if (hold.reason, hold.values.get("code")) == ("retry", 500) and not self.hides_causes:
+        if (hold.reason, hold.values.get("code")) == (Reason.RETRY, 500) and not self.hides_causes:
             # An internal error, such as a webhook that cannot be called, says what has failed.
             error = shorten_message(str(hold.values["message"]))
             return problem._replace(brief=f"the API server responds: {error}")
@@ -740,10 +773,10 @@ class Problems:
 
     def _is_early(self, probe: Hold) -> bool:
         """Check for a probe that is meant to fail, because its container's program is starting."""
-        if probe.reason != "probe fails" or probe.values.get("probe") == "liveness":
+        if probe.reason != Reason.PROBE_FAILS or probe.values.get("probe") == "liveness":
             return False
         return any(
-            (one.reason, one.values.get("goal")) == ("program", "start")
+            (one.reason, one.values.get("goal")) == (Reason.PROGRAM, "start")
             and one.values["container"] == probe.values.get("container")
             for one in self.holds.get(probe.subject, ())
         )
@@ -753,18 +786,20 @@ class Problems:
         holds = self.holds.get(get_subject(pod), ())
         phases: list[Hold | Inference] = [one for one in holds if get_reason(one).blocks]
         phases += [state] if state else []
-        for kill in (one for one in holds if one.reason == "killed"):
+        for kill in (one for one in holds if one.reason == Reason.KILLED):
             is_under_way = 0 < kill.values.get("repeats", 0) == inference.count_restarts(pod)
             if is_under_way or any(_is_phase_of(one, kill, pod) for one in phases):
                 killed_by = kill.values["killed_by"]
-                reason = "hook kills" if killed_by == "postStart" else "probe kills"
+                reason = Reason.HOOK_KILLS if killed_by == "postStart" else Reason.PROBE_KILLS
                 values = Obj(kill.values, probe=killed_by)
                 return _from_hold(kill._replace(reason=reason, values=values))
         return None
 
     def find_node_outage(self, name: str) -> Problem | None:
         if f"kernel/{name}" in self.outages.stopped:
-            return _from_fault(faults.describe_nodes([name], "powered off", f"Power on {name}."))
+            return _from_fault(
+                faults.describe_nodes([name], Reason.POWERED_OFF, f"Power on {name}.")
+            )
         if f"runtime/{name}" in self.outages.stopped:
             return _from_fault(faults.describe_stopped([f"runtime/{name}"], self.outages))
         return self.find_outage(f"kubelet/{name}")
@@ -772,14 +807,14 @@ class Problems:
     def _classify_node(self, node: Obj) -> Problem | None:
         state, hold = inference.infer(self.stored, node), self._choose_hold(node)
         cause = self.find_node_outage(name_of(node))
-        if state is None or state.reason != "NotReady":
+        if state is None or state.reason != Reason.NOT_READY:
             return cause or (_from_state(get_subject(node), state) if state else None)
         is_silent = get_condition(node, "Ready").get("status") == "Unknown"
         if cause is None and is_silent and (flag := self.settings.find_missing_node_authorizer()):
             cause = blame_setting(flag, "Without the Node authorizer, kubelets are refused.")
         if cause is None and (file := self.settings.find_failure(f"runtime/{name_of(node)}")):
             cause = blame_setting(file)
-        if hold and hold.reason in ("all nodes down", "zone down"):
+        if hold and hold.reason in (Reason.ALL_NODES_DOWN, Reason.ZONE_DOWN):
             return _from_hold(hold, cause or _from_state(hold.subject, state))
         return _from_state(get_subject(node), state, cause or (_from_hold(hold) if hold else None))
 
@@ -793,16 +828,24 @@ class Problems:
             if self.hides_causes or settings.is_static(pod) or not self.outages.is_down(pod):
                 return None
         node = self.find(Subject("Node", name))
-        if node is None or node.reason in ("cordoned", "under pressure", "terminating"):
+        if node is None or node.reason in (
+            Reason.CORDONED,
+            Reason.UNDER_PRESSURE,
+            Reason.TERMINATING,
+        ):
             return None
-        if any(one.reason == "network" for one in self.holds.get(get_subject(pod), ())):
+        if any(one.reason == Reason.NETWORK for one in self.holds.get(get_subject(pod), ())):
             return None
         if not is_deleted and node in (self.find_outage(), self.find_outage("etcd")):
             # An outage of the API does not explain a failure that the kubelet has reported.
             reported = inference.infer(self.stored, pod)
-            if reported and reported.reason in ("crash back-off", "pull failed", "probe kills"):
+            if reported and reported.reason in (
+                Reason.CRASH_BACK_OFF,
+                Reason.PULL_FAILED,
+                Reason.PROBE_KILLS,
+            ):
                 return None
-        state = Inference("unconfirmed" if is_deleted else "node lost")
+        state = Inference(Reason.UNCONFIRMED if is_deleted else Reason.NODE_LOST)
         return _from_state(get_subject(pod), state, node)
 
     def _classify_workload(self, obj: Obj) -> Problem | None:
@@ -812,30 +855,30 @@ class Problems:
             message = f"{inference.get_message(failed)} ({failed.get('reason')})"
             is_retried = failed.get("reason") != "DeadlineExceeded" and pods
             cause = self.find_for(pods[-1]) if is_retried else None
-            return _from_state(subject, Inference("job failed", {"message": message}), cause)
+            return _from_state(subject, Inference(Reason.JOB_FAILED, {"message": message}), cause)
         active, wanted = list(filter(is_active, pods)), inference.count_wanted_pods(obj)
         problems = [problem for pod in active if (problem := self.find_for(pod))]
         ready = sum(is_ready(pod) and not self.find_for(pod) for pod in active)
         if inference.is_unobserved(obj):
             cause, hold = self._find_controller_outage(obj["kind"]), self._choose_hold(obj)
-            if hold and hold.reason == "refused":
+            if hold and hold.reason == Reason.REFUSED:
                 cause = cause or self._follow(hold)
-            return _from_state(subject, Inference("unobserved"), cause)
+            return _from_state(subject, Inference(Reason.UNOBSERVED), cause)
         if inference.is_rolling_out(obj):
-            state = Inference("rollout")
+            state = Inference(Reason.ROLLOUT)
         elif ready < wanted:
             ready += sum(is_ready(pod) and self._has_unreported_hold(pod) for pod in active)
             # A pod is still reported Ready on a dead node, or until a probe kills its container.
             is_hidden = ready < sum(map(is_ready, active))
             count, health = (len(active) - ready, "failing") if is_hidden else (ready, "Ready")
-            state = Inference("degraded", {"count": count, "wanted": wanted, "health": health})
+            state = Inference(Reason.DEGRADED, {"count": count, "wanted": wanted, "health": health})
         else:
             return None
         problems[:1] = [self._explain_crowding(one, obj, pods) or one for one in problems[:1]]
         causes = [*self._iter_workload_causes(obj, pods), *problems]
         if len(active) < wanted or not causes:
             values = {"count": len(active), "wanted": wanted}
-            unknown = _from_state(subject, Inference("not created", values))
+            unknown = _from_state(subject, Inference(Reason.NOT_CREATED, values))
             causes.append(self._find_controller_outage(obj["kind"]) or unknown)
         cause = max(causes, key=lambda one: one.is_lasting)
         problem = _from_state(subject, state, self.join_faults(cause, causes))
@@ -859,12 +902,12 @@ class Problems:
         joined = []
         for (kind, reason), group in groups.items():
             names = sorted(group, key=get_natural_sort_key)
-            if reason == "partitioned":
+            if reason == Reason.PARTITIONED:
                 joined.append(_from_fault(faults.describe_partition_briefly(self.outages)))
             elif kind == COMPONENT:
                 joined.append(self._explain_fault(faults.describe_stopped(names, self.outages)))
             else:
-                remedy = f"Power on {join_names(names)}." if reason == "powered off" else ""
+                remedy = f"Power on {join_names(names)}." if reason == Reason.POWERED_OFF else ""
                 joined.append(self._explain_fault(faults.describe_nodes(names, reason, remedy)))
         text = ", and ".join(one.text for one in joined)
         return joined[0]._replace(subject=root.subject, text=text, brief=text, cause=None)
@@ -883,7 +926,9 @@ class Problems:
                 # A hold whose cause has gone ends with its controller's next sync.
                 yield problem._replace(ends_by_itself=problem.ends_by_itself or bool(hold.on))
         for old in map(get_subject, inference.list_awaited_pods(obj, pods)):
-            yield _from_state(get_subject(obj), Inference("job ending", on=old), self.find(old))
+            yield _from_state(
+                get_subject(obj), Inference(Reason.JOB_ENDING, on=old), self.find(old)
+            )
         for owner in sets or [obj]:
             owned = self.stored.list_owned(owner)
             if sum(map(is_ready, owned)) >= inference.count_wanted_pods(owner):
@@ -891,7 +936,7 @@ class Problems:
             if obj["kind"] == "StatefulSet":
                 for old in map(get_subject, filter(inference.is_deleted, owned)):
                     yield _from_state(
-                        get_subject(obj), Inference("name taken", on=old), self.find(old)
+                        get_subject(obj), Inference(Reason.NAME_TAKEN, on=old), self.find(old)
                     )
             failed = [pod for pod in owned if get(pod, "status", "phase") == "Failed"]
             if failed[1:] and get(owner, "spec", "template", "spec", "nodeName"):
@@ -908,7 +953,7 @@ class Problems:
     def _explain_crowding(self, root: Problem, owner: Obj, pods: list[Obj]) -> Problem | None:
         """Add to a pod's problem that it cannot share a node with the others of its workload."""
         new = next((pod for pod in pods if get_subject(pod) == root.subject), None)
-        if root.reason != "unschedulable" or new is None:
+        if root.reason != Reason.UNSCHEDULABLE or new is None:
             return None
         plugins = root.plugins
         placed = [pod for pod in pods if is_active(pod) and get(pod, "spec", "nodeName")]
@@ -926,7 +971,7 @@ class Problems:
                 rule = _find_conflict(new, old, plugins)
                 what = f"holds the {rule}" if rule == HOST_PORT else f"matches its {rule}"
                 brief = f"an old pod {what}, and is kept until the new pod is Ready"
-                own = _from_state(root.subject, Inference("own pod", on=get_subject(old)))
+                own = _from_state(root.subject, Inference(Reason.OWN_POD, on=get_subject(old)))
                 return root._replace(cause=own._replace(brief=brief, is_inferred=False))
         return None
 

@@ -15,6 +15,7 @@ from kubelab.explain.readers import transitions
 from kubelab.explain.readers.milestones import get_workload
 from kubelab.explain.records.namesakes import find_homes, get_qualifier
 from kubelab.sim.interface.plurals import format_count
+from kubelab.sim.records.reason_names import Reason
 
 MAX_PROBLEMS = 2
 
@@ -41,7 +42,7 @@ def summarize(
 ) -> Summary:
     """Summarize the state just after an event. The problems that are aside come last."""
     problems = Problems(cluster, event)
-    troubles = [one for one in list_troubles(problems) if one.reason != "left over"]
+    troubles = [one for one in list_troubles(problems) if one.reason != Reason.LEFT_OVER]
     troubles.sort(key=lambda one: (is_aside(one), one.subject.key.startswith("kube-system/")))
     texts, faults = [one.text for one in troubles], [one.text for one in problems.faults]
     return Summary(describe_counts(problems), texts, faults, any(map(is_aside, troubles[:1])))
@@ -78,7 +79,7 @@ def explain(problem: Problem, text: str = "") -> str:
         return text if root is problem and problem.is_passing else f"{text}, because {root.brief}"
     if root is problem or root.brief in problem.text:
         return problem.text
-    if root.reason in ("missing", "first consumer") and root is problem.cause:
+    if root.reason in (Reason.MISSING, Reason.FIRST_CONSUMER) and root is problem.cause:
         # The error only says once more that the object is missing, or not bound.
         symptom = problem.text.removesuffix(f": {problem.values.get('message')}")
         return f"{symptom}, because {root.brief}"
@@ -103,7 +104,10 @@ def list_troubles(problems: Problems) -> list[Problem]:
             root = problem.root
             place = root.subject.key if root.subject.kind == "Node" else root.reason
             groups[namespace_of(pod) == "kube-system", name, status, place].append(problem)
-        elif problem.subject.kind not in (*WORKLOADS, "Service") or problem.reason == "job failed":
+        elif (
+            problem.subject.kind not in (*WORKLOADS, "Service")
+            or problem.reason == Reason.JOB_FAILED
+        ):
             others.append(problem)
         elif all(one.subject.kind != "Pod" for one in problem.chain):
             others.append(problem)
@@ -115,10 +119,10 @@ def list_troubles(problems: Problems) -> list[Problem]:
             group[:] = [one for one in group if one.root.text == first.root.text]
         who = f"{format_count(len(group), 'pod')} of {name}" if get_workload(pod) else f"pod {name}"
         verb = "are" if group[1:] else "is"
-        if first.reason == "failed" and get_workload(pod) and not is_deleted(pod):
+        if first.reason == Reason.FAILED and get_workload(pod) and not is_deleted(pod):
             label = PodSummary(pod).label
             text = f"{who.replace(' pod', ' failed pod', 1)} {verb} still listed ({label})"
-            troubles.append(first._replace(text=text, reason="left over"))
+            troubles.append(first._replace(text=text, reason=Reason.LEFT_OVER))
         else:
             counted = (
                 {"pods": len(group), "app": name, "status": status} if get_workload(pod) else {}
@@ -140,12 +144,12 @@ def _describe_status(problems: Problems, pod: Obj, problem: Problem) -> str:
                 else f"running, but still reported as {status}"
             )
     if status == "Running" and is_ready(pod):
-        return "down" if problem.reason == "node lost" else "being restarted repeatedly"
+        return "down" if problem.reason == Reason.NODE_LOST else "being restarted repeatedly"
     if status == "Running":
         return "not Ready"
     if status.removeprefix("Init:") in ("Completed", "Error", "OOMKilled"):
         # kubectl shows how the container has ended, even for a pod that is about to be removed.
-        return "Terminating" if problem.reason == "terminating" else f"listed as {status}"
+        return "Terminating" if problem.reason == Reason.TERMINATING else f"listed as {status}"
     is_adjective = (
         status.startswith(("Pending", "Terminat")) or get(pod, "status", "phase") == "Failed"
     )

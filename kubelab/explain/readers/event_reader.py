@@ -26,6 +26,7 @@ from kubelab.explain.records.permissions import read_access
 from kubelab.explain.records.writers import find_request_start, get_decision, iter_causes
 from kubelab.node.runtime.process_table import PROCESSES_KEY
 from kubelab.sim.kernel import Event
+from kubelab.sim.records.reason_names import DecisionReason
 from kubelab.sim.records.reasons import DECISION_KEY, Decision, Subject
 
 # The user's actions that are told by what they write, if they write anything.
@@ -35,11 +36,11 @@ DISTINCTIONS = ("pod", "url", "name", "status", "error", "answered_by", "why", "
 # The decisions that have a kind of their own, so that several subjects can share a chapter.
 DECISION_KINDS = {
     "lead": MilestoneKind.LEASE_ACQUIRED,
-    "stop-leading": MilestoneKind.LEASE_LOST,
-    "signal-after-hook": MilestoneKind.SIGNALED,
-    "signal-after-failed-hook": MilestoneKind.SIGNALED,
-    "signal-during-hook": MilestoneKind.SIGNALED,
-    "terminate-pod": MilestoneKind.STOPPED,
+    DecisionReason.STOP_LEADING: MilestoneKind.LEASE_LOST,
+    DecisionReason.SIGNAL_AFTER_HOOK: MilestoneKind.SIGNALED,
+    DecisionReason.SIGNAL_AFTER_FAILED_HOOK: MilestoneKind.SIGNALED,
+    DecisionReason.SIGNAL_DURING_HOOK: MilestoneKind.SIGNALED,
+    DecisionReason.TERMINATE_POD: MilestoneKind.STOPPED,
 }
 # A fault calls the first replica of these "the scheduler", as if there were no other.
 REPLICATED_ROLES = ("apiserver", "controller-manager", "scheduler")

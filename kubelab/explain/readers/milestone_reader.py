@@ -30,6 +30,7 @@ from kubelab.explain.records.waits import MIN_WAIT_NS
 from kubelab.explain.records.writers import iter_causes
 from kubelab.sim.kernel import Event
 from kubelab.sim.links import get_role
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Hold, Subject
 from kubelab.sim.trace import Trace
 from kubelab.sim.tree import EMPTY
@@ -183,7 +184,7 @@ class MilestoneReader:
     def _read_hold(self, cluster: ClusterLike, event: Event, hold: Hold) -> list[Milestone]:
         if not self._is_rule(hold, event.ns) or self._is_boot(cluster, event):
             return []
-        if hold.reason == "all nodes down" and list_unstarted_components(cluster, event.id):
+        if hold.reason == Reason.ALL_NODES_DOWN and list_unstarted_components(cluster, event.id):
             # The nodes have not failed. They are waiting for the rest of the cluster.
             return []
         namespace, name = split_name(hold.subject.key)

@@ -11,7 +11,6 @@ from kubelab.explain.readers.field_changes import has_changed
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import Transition
 from kubelab.explain.readers.transitions import (
-    SCHEDULER_ERROR,
     STARTING_REASONS,
     classify_unscheduled,
     describe_exit,
@@ -22,6 +21,7 @@ from kubelab.explain.readers.transitions import (
 from kubelab.explain.records.logs import ERROR_LINE
 from kubelab.explain.sentences import unwrap_start_error
 from kubelab.node.kubelet.pod.container_actions import is_sidecar
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.tree import EMPTY
 
 BACK_OFFS = {
@@ -46,7 +46,7 @@ def _iter_rejection(old: Obj, new: Obj) -> Iterator[Transition]:
     """Yield the scheduler's first failure."""
     message = explain_unschedulable(new)
     if message and not explain_unschedulable(old):
-        is_error = classify_unscheduled(new) == SCHEDULER_ERROR
+        is_error = classify_unscheduled(new) == Reason.SCHEDULER_ERROR
         yield Transition(MilestoneKind.NO_NODE, message, Obj(is_error=is_error))
 
 

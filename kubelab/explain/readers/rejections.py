@@ -19,6 +19,7 @@ from kubelab.explain.readers.affinity import AffinityReader
 from kubelab.explain.readers.transitions import explain_unschedulable
 from kubelab.explain.records.holds import list_holds
 from kubelab.sim.interface.plurals import join_names
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 # The detail of a `schedule_one` event, or one of the rejections in it.
@@ -210,7 +211,7 @@ def lacks_only_resources(record: Record) -> bool:
 def describe_no_fit_at(cluster: ClusterLike, pod: Obj, event: int) -> str:
     """Like `describe_no_fit`, for the scheduler's hold just after an event."""
     holds = list_holds(cluster, event, Subject("Pod", key_of(pod)))
-    records = (hold.values for hold in holds if hold.reason == "unschedulable")
+    records = (hold.values for hold in holds if hold.reason == Reason.UNSCHEDULABLE)
     return describe_no_fit(cluster, pod, next(records, EMPTY), event)
 
 

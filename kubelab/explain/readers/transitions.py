@@ -23,9 +23,9 @@ from kubelab.explain.readers.field_changes import (
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import Transition
 from kubelab.sim.interface.plurals import format_count
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 
 PRESSURES = ("MemoryPressure", "DiskPressure", "PIDPressure")
-NO_FIT, NO_CHOICE, SCHEDULER_ERROR = "unschedulable", "no choice", "scheduler error"
 STARTING_REASONS = ("ContainerCreating", "PodInitializing")
 # The conditions that are news when they get this status.
 CONDITIONS = (
@@ -82,7 +82,7 @@ def iter_endpoint_transitions(
     old: Obj | None, new: Obj | None, reason: str
 ) -> Iterator[Transition]:
     before, after = list_ready_endpoints(old), list_ready_endpoints(new)
-    if reason == "replace-endpoints" and before.isdisjoint(after):
+    if reason == DecisionReason.REPLACE_ENDPOINTS and before.isdisjoint(after):
         yield _change_endpoints(after, is_replaced=True)
         return
     if removed := before - after:
@@ -214,13 +214,17 @@ def explain_unschedulable(pod: Obj) -> str:
     return message.split(". ")[0].split("available: ")[-1].rstrip(".")
 
 
-def classify_unscheduled(pod: Obj) -> str:
+def classify_unscheduled(pod: Obj) -> Reason:
     """Tell whether a scheduler has failed, has ruled out every node, or has only chosen none."""
     condition = get_condition(pod, "PodScheduled")
     if condition.get("reason") == "SchedulerError":
-        return SCHEDULER_ERROR
+        return Reason.SCHEDULER_ERROR
     # This is the form of upstream's FitError. A user's scheduler may decline a pod that fits.
-    return NO_FIT if " nodes are available" in str(condition.get("message")) else NO_CHOICE
+    return (
+        Reason.UNSCHEDULABLE
+        if " nodes are available" in str(condition.get("message"))
+        else Reason.NO_CHOICE
+    )
 
 
 def list_container_statuses(pod: Obj) -> list[Obj]:

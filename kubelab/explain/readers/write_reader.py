@@ -39,6 +39,7 @@ from kubelab.explain.records.settings import is_static
 from kubelab.explain.records.writers import get_author, get_decision, list_messages
 from kubelab.node.runtime.filesystem.refusals import is_limit
 from kubelab.sim.kernel import SECOND, Event
+from kubelab.sim.records.reason_names import DecisionReason
 from kubelab.sim.records.reasons import Decision, Subject, get_reason
 from kubelab.sim.tree import EMPTY
 
@@ -178,7 +179,7 @@ class WriteReader:
 
 def _read_attempt(cluster: ClusterLike, decision: Decision) -> Obj:
     """Return the built-in scheduler's record of the filters and scores behind a binding."""
-    if decision.reason == "bind-to-named-node":
+    if decision.reason == DecisionReason.BIND_TO_NAMED_NODE:
         return Obj(is_pinned=True)
     trace = cluster.trace
     detail = trace[decision.event - 1].detail if decision.event > trace.begins else EMPTY

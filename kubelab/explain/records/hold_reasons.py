@@ -12,6 +12,8 @@ from __future__ import annotations
 from enum import Enum, auto
 from typing import NamedTuple
 
+from kubelab.sim.records.reason_names import Reason
+
 
 class Telling(Enum):
     """When the start of a hold is a milestone. Any hold can also explain a long pause."""
@@ -72,7 +74,13 @@ SURVIVALS = {
 }
 
 # The reasons for which an object that has been deleted stays in the store.
-DELETION_HOLDS = ("finalizers", "built-in finalizer", "in use", "dependents", "custom resources")
+DELETION_HOLDS = (
+    Reason.FINALIZERS,
+    Reason.BUILT_IN_FINALIZER,
+    Reason.IN_USE,
+    Reason.DEPENDENTS,
+    Reason.CUSTOM_RESOURCES,
+)
 
 
 def _retry(
@@ -99,18 +107,20 @@ def _timer(
     return HoldReason(label, sentence, purpose, rule, blocks=False, recurs=recurs, setting=setting)
 
 
-HOLD_REASONS = {
+HOLD_REASONS: dict[str, HoldReason] = {
     # Any controller. The subject is the object that it reconciles.
     # `code` is the HTTP status.
-    "refused": _retry("a request for {subject} is refused: {message:…}", telling=Telling.NEVER),
+    Reason.REFUSED: _retry(
+        "a request for {subject} is refused: {message:…}", telling=Telling.NEVER
+    ),
     # `message` and `code` describe the failed request, if there was one.
-    "retry": _retry("{who} keeps failing to reconcile {subject}", telling=Telling.NEVER),
-    "requeue": _timer(
+    Reason.RETRY: _retry("{who} keeps failing to reconcile {subject}", telling=Telling.NEVER),
+    Reason.REQUEUE: _timer(
         "Requeue", "{who} will reconcile {subject} again", "before it reconciles again", recurs=True
     ),
     # Workloads.
     # A Deployment waits on its new ReplicaSet.
-    "maxUnavailable": HoldReason(
+    Reason.MAX_UNAVAILABLE: HoldReason(
         "maxUnavailable",
         "{subject} keeps its remaining old pods, because {least} must be available "
         "(maxUnavailable is {unavailable}, maxSurge is {surge})",
@@ -118,65 +128,65 @@ HOLD_REASONS = {
         telling=Telling.ALWAYS,
     ),
     # On an old pod.
-    "Recreate": HoldReason(
+    Reason.RECREATE: HoldReason(
         "Recreate",
         "{subject} starts no new pod until all the old ones have stopped (Recreate)",
         "for the old pods to stop",
         "With the Recreate strategy, old and new pods never run together.",
         telling=Telling.ALWAYS,
     ),
-    "paused": HoldReason(
+    Reason.PAUSED: HoldReason(
         "Paused",
         "the rollout of {subject} is paused",
         "for the rollout to be resumed",
         remedy="Resume it with kubectl rollout resume.",
     ),
-    "progress deadline": _timer(
+    Reason.PROGRESS_DEADLINE: _timer(
         "Deadline",
         "{subject} has {seconds} s to make progress (progressDeadlineSeconds)",
         "for the rollout's progress deadline",
         recurs=True,
     )._replace(lag_seconds=1),
-    "minReadySeconds": HoldReason(
+    Reason.MIN_READY_SECONDS: HoldReason(
         "minReadySeconds",
         "a pod of {subject} is available only after it has been Ready for {seconds} s",
         "for new pods to stay Ready (minReadySeconds)",
         "A pod counts as available after it has been Ready for {seconds} s.",
         setting="seconds",
     ),
-    "ordered": HoldReason(
+    Reason.ORDERED: HoldReason(
         "In order",
         "{subject} goes no further until {on} is Ready",
         "for the previous pod to be Ready",
         "A StatefulSet handles its pods in order, one at a time.",
         telling=Telling.ALWAYS,
     ),
-    "ordered removal": HoldReason(
+    Reason.ORDERED_REMOVAL: HoldReason(
         "In order",
         "{subject} goes no further until {on} is gone",
         "for the previous pod to be gone",
         "A StatefulSet removes its pods one at a time, starting with the last.",
         telling=Telling.ALWAYS,
     ),
-    "name taken": HoldReason(
+    Reason.NAME_TAKEN: HoldReason(
         "Name taken",
         "{subject} cannot replace {on} until the old pod of that name is gone",
         "for the old pod to give up its name",
         "A StatefulSet never has two pods with the same name.",
     ),
-    "old claim": HoldReason(
+    Reason.OLD_CLAIM: HoldReason(
         "Old claim",
         "{subject} cannot start pod {pod} until the old {on} is gone",
         "for an old claim to be deleted",
     ),
-    "failed daemon": _retry("the pods of {subject} keep failing on {node}"),
-    "job back-off": HoldReason(
+    Reason.FAILED_DAEMON: _retry("the pods of {subject} keep failing on {node}"),
+    Reason.JOB_BACK_OFF: HoldReason(
         "Back-off",
         "{subject} delays its next pod after {failed:failure} in a row",
         "for the Job's back-off to end",
         "The delay starts at 10 s and doubles with each failure, until a success resets it.",
     ),
-    "job deadline": _timer(
+    Reason.JOB_DEADLINE: _timer(
         "Job deadline",
         "{subject} may run for {seconds} s (activeDeadlineSeconds)",
         "for the Job's deadline",
@@ -184,19 +194,19 @@ HOLD_REASONS = {
         setting="seconds",
     ),
     # A Job or a CronJob.
-    "suspended": _timer("Suspended", "{subject} is suspended", "to be resumed"),
-    "schedule": _timer(
+    Reason.SUSPENDED: _timer("Suspended", "{subject} is suspended", "to be resumed"),
+    Reason.SCHEDULE: _timer(
         "Schedule",
         "{subject} runs on the schedule {schedule}",
         "for the next scheduled time",
         recurs=True,
     ),
-    "Forbid": HoldReason(
+    Reason.FORBID: HoldReason(
         "Forbid",
         "{subject} starts no Job while {on} is running (concurrencyPolicy is Forbid)",
         "for the previous Job to finish",
     ),
-    "TTL": _timer(
+    Reason.TTL: _timer(
         "TTL",
         "{subject} is kept for {seconds} s after it finished (ttlSecondsAfterFinished)",
         "for the finished Job's TTL to expire",
@@ -204,7 +214,7 @@ HOLD_REASONS = {
         setting="seconds",
     ),
     # On a pod that is not Ready, if there is one. It blocks only a client that wants to evict.
-    "budget": HoldReason(
+    Reason.BUDGET: HoldReason(
         "Budget",
         "{subject} allows no eviction, because it requires {least:healthy pod} and has {healthy}",
         "for more healthy pods",
@@ -213,78 +223,78 @@ HOLD_REASONS = {
         telling=Telling.ALWAYS,
     ),
     # Services.
-    "no matching pods": HoldReason(
+    Reason.NO_MATCHING_PODS: HoldReason(
         "No pods",
         "{subject} has no endpoints, because no pod matches {selector}",
         "for a pod that matches the selector",
     ),
-    "load balancer": HoldReason(
+    Reason.LOAD_BALANCER: HoldReason(
         "Cloud",
         "the cloud is creating a load balancer for {subject}",
         "for the cloud's load balancer",
     ),
-    "ingress status": _timer(
+    Reason.INGRESS_STATUS: _timer(
         "Status update",
         "{subject} gets its address at the controller's next status update",
         "before it publishes its address",
         "It updates the status of Ingresses every {seconds} s. Their rules do not wait for that.",
         setting="seconds",
     ),
-    "no free address": _retry("the cloud has no free address for {subject}"),
+    Reason.NO_FREE_ADDRESS: _retry("the cloud has no free address for {subject}"),
     # Claims and volumes.
     # On the StorageClass.
-    "no class": HoldReason(
+    Reason.NO_CLASS: HoldReason(
         "No class",
         "{subject} gets no volume, because {on} does not exist",
         "for the StorageClass",
         remedy="Create {on}.",
     ),
-    "no volume": HoldReason(
+    Reason.NO_VOLUME: HoldReason(
         "No volume",
         "no volume matches {subject}, and it has no StorageClass that could create one",
         "for a matching volume",
         remedy="Create a PersistentVolume that matches the claim.",
     ),
-    "no match": HoldReason(
+    Reason.NO_MATCH: HoldReason(
         "No volume",
         "{subject} fits no volume of its class: {message}",
         "for a matching volume",
         remedy="Create a PersistentVolume that matches the claim.",
     ),
     # On the PersistentVolume.
-    "named volume": HoldReason(
+    Reason.NAMED_VOLUME: HoldReason(
         "No volume", "{subject} cannot be bound to {on}: {message}", "for the requested volume"
     ),
-    "first consumer": _timer(
+    Reason.FIRST_CONSUMER: _timer(
         "No consumer",
         "{subject} is bound only when a pod that uses it is scheduled (WaitForFirstConsumer)",
         "for a pod that uses the claim",
     ),
-    "provisioner": HoldReason(
+    Reason.PROVISIONER: HoldReason(
         "Provisioner",
         "{subject} has no volume, because the provisioner {provisioner} has not created one",
         "for the provisioner",
     ),
-    "unknown provisioner": HoldReason(
+    Reason.UNKNOWN_PROVISIONER: HoldReason(
         "Provisioner",
         "{subject} has no volume, because kubelab does not simulate the provisioner {provisioner}",
         "for the provisioner",
     ),
     # On the StorageClass.
-    "not provisioned": HoldReason(
+    Reason.NOT_PROVISIONED: HoldReason(
         "Provisioner",
         "{provisioner} refuses {subject}: {error}. {advice}",
         "for the provisioner",
     ),
     # A pod, on the pod that uses the volume or else on the volume.
-    "attached elsewhere": HoldReason(
+    Reason.ATTACHED_ELSEWHERE: HoldReason(
         "Multi-Attach",
         "{subject} cannot use volume {volume}, which is still attached to {node}",
         "for the volume to be detached",
         "A ReadWriteOnce volume is attached to one node at a time.",
     ),
     # A PersistentVolume, on the node.
-    "unmount": HoldReason(
+    Reason.UNMOUNT: HoldReason(
         "Unmount",
         "{subject} stays attached until {on} has unmounted it",
         "for the node to unmount the volume",
@@ -292,46 +302,46 @@ HOLD_REASONS = {
     ),
     # Deletions.
     # A claim on a pod, or a volume on its claim.
-    "in use": HoldReason(
+    Reason.IN_USE: HoldReason(
         "In use",
         "{subject} is not removed while {on} uses it",
         "until the storage is no longer in use",
         "A protection finalizer keeps storage Terminating for as long as it is in use.",
     ),
-    "dependents": HoldReason(
+    Reason.DEPENDENTS: HoldReason(
         "Dependents",
         "{subject} is not removed until {on} is gone (foreground deletion)",
         "for the dependents to be deleted",
     ),
-    "finalizers": HoldReason(
+    Reason.FINALIZERS: HoldReason(
         "Finalizer",
         "{subject} is not removed while it has the finalizer {finalizers}",
         "for a finalizer to be removed",
         "The controller that added a finalizer must remove it.",
         "If that controller is gone for good, remove the finalizer from metadata.finalizers.",
     ),
-    "built-in finalizer": HoldReason(
+    Reason.BUILT_IN_FINALIZER: HoldReason(
         "Finalizer",
         "{subject} is not removed until Kubernetes has cleared its finalizer {finalizers}",
         "for a finalizer to be removed",
         "A built-in finalizer goes by itself once what it protects has been cleaned up.",
     ),
     # A CustomResourceDefinition, on one of its objects.
-    "custom resources": HoldReason(
+    Reason.CUSTOM_RESOURCES: HoldReason(
         "Cleanup",
         "{subject} is not removed until {on} is gone",
         "for its custom resources to be deleted",
         "The API server deletes all objects of a CustomResourceDefinition before the definition.",
     ),
     # On one of the objects.
-    "namespace content": HoldReason(
+    Reason.NAMESPACE_CONTENT: HoldReason(
         "Cleanup",
         "{subject} is not removed while it contains {on}",
         "before it checks the namespace again",
         recurs=True,
     ),
     # On the APIService.
-    "discovery": HoldReason(
+    Reason.DISCOVERY: HoldReason(
         "Discovery",
         "{subject} is not removed, because {on} is unavailable",
         "for an aggregated API",
@@ -339,36 +349,36 @@ HOLD_REASONS = {
         "Repair or delete {on}.",
     ),
     # Nodes.
-    "heartbeat": HoldReason(
+    Reason.HEARTBEAT: HoldReason(
         "No heartbeat",
         "{subject} sends no heartbeats, and has a grace period of {seconds} s",
         "for a heartbeat from the silent node",
         "Until its grace period ends, the node still counts as Ready.",
     ),
-    "all nodes down": HoldReason(
+    Reason.ALL_NODES_DOWN: HoldReason(
         "No evictions",
         "no pods are evicted from {subject}, because no node is Ready",
         "for any node to be Ready",
         "When all nodes fail at once, the fault is more likely in the control plane's network.",
     ),
-    "zone down": HoldReason(
+    Reason.ZONE_DOWN: HoldReason(
         "No evictions",
         "no pods are evicted from {subject}, because most nodes of its small zone are not Ready",
         "for more nodes to be Ready",
     ),
-    "eviction rate": HoldReason(
+    Reason.EVICTION_RATE: HoldReason(
         "Taint",
         "{subject} waits for its turn to be tainted NoExecute",
         "before it updates a node's taints",
         "Failed nodes are emptied one at a time.",
     ),
-    "untaint": HoldReason(
+    Reason.UNTAINT: HoldReason(
         "Node check",
         "{subject} is Ready again, but keeps its taint until the next check",
         "before it removes the taint from a node that is Ready again",
     ),
     # A pod, on its node. `taints`.
-    "toleration": HoldReason(
+    Reason.TOLERATION: HoldReason(
         "Toleration",
         "{subject} is not evicted yet, because it tolerates the taint of {on} for a while",
         "for the pods' toleration to expire",
@@ -376,132 +386,134 @@ HOLD_REASONS = {
         setting="seconds",
     ),
     # A pod, on its node.
-    "node deleted": HoldReason(
+    Reason.NODE_DELETED: HoldReason(
         "Pod GC",
         "{subject} is kept in case the deleted {on} comes back",
         "before it deletes the node's pods",
         "It keeps the pods that a node has left behind for a while, in case the node comes back.",
     ),
-    "next eviction": HoldReason(
+    Reason.NEXT_EVICTION: HoldReason(
         "Eviction",
         "{subject} is short of {resource}, so its kubelet may evict a pod at its next check",
         "for its next eviction check",
         "It evicts at most one pod in each check.",
         recurs=True,
     ),
-    "pressure": HoldReason(
+    Reason.PRESSURE: HoldReason(
         "Pressure",
         "{subject} keeps {condition} for a while after the shortage has ended",
         "before it clears the pressure condition",
         "The evictionPressureTransitionPeriod keeps the condition from flapping.",
     ),
-    "runtime": HoldReason(
+    Reason.RUNTIME: HoldReason(
         "No runtime",
         "the container runtime of {subject} does not respond",
         "for the container runtime to respond",
         "After 30 s without a response, its next status report says that the node is NotReady.",
     ),
-    "status report": HoldReason(
+    Reason.STATUS_REPORT: HoldReason(
         "Status report",
         "{subject} is reachable again, but has not reported its status yet",
         "for its next report of the node's status",
     ),
-    "shutdown": HoldReason(
+    Reason.SHUTDOWN: HoldReason(
         "Shutdown",
         "{subject} is shutting down, and stops its regular pods first",
         "before it terminates any critical pods",
         "The first part of a graceful shutdown is reserved for regular pods.",
     ),
-    "power-off": HoldReason(
+    Reason.POWER_OFF: HoldReason(
         "Power-off", "{subject} is about to power off", "for the shutdown's grace period to end"
     ),
     # Pods without a node.
-    "scheduling gates": HoldReason(
+    Reason.SCHEDULING_GATES: HoldReason(
         "Gated",
         "{subject} is not scheduled while it has the scheduling gate {gates}",
         "for the scheduling gates to be removed",
         remedy="Remove the gate from spec.schedulingGates.",
     ),
     # `plugins` rejected it. On a claim, if that is what it lacks.
-    "unschedulable": HoldReason(
+    Reason.UNSCHEDULABLE: HoldReason(
         "No node",
         "no node fits {subject}: {message:…}",
         "for a node that fits",
         telling=Telling.NEVER,
     ),
-    "scheduler error": HoldReason(
+    Reason.SCHEDULER_ERROR: HoldReason(
         "Error",
         "the scheduler failed to place {subject}: {message:…}",
         "to try the pod again",
         telling=Telling.NEVER,
     ),
-    "volume binding": HoldReason(
+    Reason.VOLUME_BINDING: HoldReason(
         "Binding",
         "{subject} is not bound to {node} until {on} has a volume",
         "for the pod's claims to be bound",
         telling=Telling.NEVER,
     ),
-    "permit": HoldReason(
+    Reason.PERMIT: HoldReason(
         "Permit", "the plugin {plugin} has not permitted {subject} yet", "for a Permit plugin"
     ),
     # Pods on a node. A hold about one container has the value `container`.
     # On the node.
-    "network": HoldReason(
+    Reason.NETWORK: HoldReason(
         "No network",
         "{subject} cannot start, because the network of {on} is not ready",
         "for the pod network",
     ),
-    "no runtime": HoldReason(
+    Reason.NO_RUNTIME: HoldReason(
         "No runtime",
         "{subject} cannot be started or stopped while the container runtime of {on} is down",
         "for the container runtime to come back",
     ),
     # `volume`. On the claim, or on the ConfigMap or Secret that is missing.
-    "mount": _retry("{subject} cannot mount volume {volume}: {message:…}", telling=Telling.NEVER),
-    "sandbox": _retry("{subject} gets no sandbox: {message:…}"),
-    "devices": _retry("the devices of {subject} cannot be prepared: {message:…}"),
-    "pulling": HoldReason(
+    Reason.MOUNT: _retry(
+        "{subject} cannot mount volume {volume}: {message:…}", telling=Telling.NEVER
+    ),
+    Reason.SANDBOX: _retry("{subject} gets no sandbox: {message:…}"),
+    Reason.DEVICES: _retry("the devices of {subject} cannot be prepared: {message:…}"),
+    Reason.PULLING: HoldReason(
         "Download",
         "{subject} waits for {image} to be pulled",
         "for an image to download",
         telling=Telling.NEVER,
     ),
     # `state` is the waiting reason in the pod's status.
-    "pull failed": _retry(
+    Reason.PULL_FAILED: _retry(
         "{subject} cannot start, because {image} cannot be pulled: {message:…}",
         telling=Telling.NEVER,
     ),
     # `state` as above. On the ConfigMap or Secret, if one is missing.
-    "cannot start": _retry(
+    Reason.CANNOT_START: _retry(
         "container {container} of {subject} cannot start: {message:…}", telling=Telling.NEVER
     ),
     # `exit_reason` is Error, Completed or OOMKilled. `seconds` is the whole delay. If the kubelet
     # ended the container, it also has the values of "killed".
-    "crash back-off": _retry(
+    Reason.CRASH_BACK_OFF: _retry(
         "container {container} of {subject} keeps exiting, most recently with code {exit_code}",
         "The delay before a restart doubles each time, up to 5 minutes.",
         telling=Telling.NEVER,
     ),
     # `killed_by` is liveness, startup or postStart. It lasts until an exit has another reason.
-    "killed": _timer(
+    Reason.KILLED: _timer(
         "Killed",
         "container {container} of {subject} was killed after its {killed_by} check: {message:…}",
         "for the container to restart",
     ),
     # The pod runs a component, such as a second scheduler. It may be Ready nevertheless.
-    "forbidden": HoldReason(
+    Reason.FORBIDDEN: HoldReason(
         "Forbidden",
         "{subject} cannot do its work, because the API server refuses its requests: {message:…}",
         "for permission",
         telling=Telling.NEVER,
     ),
-    "init container": HoldReason(
+    Reason.INIT_CONTAINER: HoldReason(
         "Init",
         "{subject} starts no other container until its init container {container} has {goal}",
         "for an init container",
         "Init containers run one at a time, before the others.",
     ),
-    "other containers": HoldReason(
+    Reason.OTHER_CONTAINERS: HoldReason(
         "Still running",
         "{subject} is not finished, because container {container} still runs after {exited} has "
         "exited",
@@ -509,13 +521,13 @@ HOLD_REASONS = {
         "A pod ends only when all its containers have exited, apart from sidecars in "
         "initContainers.",
     ),
-    "hook": HoldReason(
+    Reason.HOOK: HoldReason(
         "Hook",
         "the {hook} hook of {subject} is running",
         "for the {hook} hook to finish",
         telling=Telling.IF_LASTING,
     ),
-    "probe delay": HoldReason(
+    Reason.PROBE_DELAY: HoldReason(
         "Probe delay",
         "{subject} is not Ready yet, because it gets no {probe} probe in its first {seconds} s "
         "(initialDelaySeconds)",
@@ -525,7 +537,7 @@ HOLD_REASONS = {
         setting="seconds",
         countdown=FIRST_PROBE,
     ),
-    "liveness delay": _timer(
+    Reason.LIVENESS_DELAY: _timer(
         "Probe delay",
         "{subject} gets no liveness probe in its first {seconds} s (initialDelaySeconds)",
         "before the first liveness probe",
@@ -533,7 +545,7 @@ HOLD_REASONS = {
         setting="seconds",
     )._replace(countdown=FIRST_PROBE),
     # The container is not ready or has not started, and stays so until a probe succeeds.
-    "probe fails": HoldReason(
+    Reason.PROBE_FAILS: HoldReason(
         "Probe",
         "{subject} fails its {probe} probe: {message:…}",
         "for the {probe} probe to succeed",
@@ -541,46 +553,46 @@ HOLD_REASONS = {
         telling=Telling.NEVER,
     ),
     # Its results count for nothing, so a pod with such a liveness probe can be Ready.
-    "probe error": HoldReason(
+    Reason.PROBE_ERROR: HoldReason(
         "Probe",
         "the {probe} probe of {subject} cannot run: {message:…}",
         "for a {probe} probe that cannot run",
         "The kubelet counts neither a success nor a failure, and only records an Event.",
     ),
     # The failures so far have had no effect.
-    "failure threshold": HoldReason(
+    Reason.FAILURE_THRESHOLD: HoldReason(
         "Probe",
         "{subject} has begun to fail its {probe} probe: {message:…}",
         "for more results of the {probe} probe",
         "It acts only after {threshold:failure} in a row (failureThreshold).",
         setting="threshold",
     ),
-    "success threshold": _timer(
+    Reason.SUCCESS_THRESHOLD: _timer(
         "Probe",
         "{subject} has yet to pass its {probe} probe {threshold} times in a row",
         "for more results of the {probe} probe",
         "A pod is Ready only after {threshold} successes in a row (successThreshold).",
         setting="threshold",
     ),
-    "next probe": _timer(
+    Reason.NEXT_PROBE: _timer(
         "Probe",
         "{subject} gets a {probe} probe every {seconds} s",
         "for the next {probe} probe",
         "Probes run at fixed intervals.",
     ),
-    "readiness gates": HoldReason(
+    Reason.READINESS_GATES: HoldReason(
         "Readiness gate", "{subject} is not Ready: {message:…}", "for a readiness gate"
     ),
-    "program": _timer(
+    Reason.PROGRAM: _timer(
         "Program", "the program in {subject} has yet to {goal}", "for the program to {goal}"
     ),
-    "pod deadline": _timer(
+    Reason.POD_DEADLINE: _timer(
         "Pod deadline",
         "{subject} may run for {seconds} s (activeDeadlineSeconds)",
         "for the pod's activeDeadlineSeconds",
     ),
     # `signal`, its `outcome` and the `program` that got it, which `{survival}` puts into words.
-    "grace period": HoldReason(
+    Reason.GRACE_PERIOD: HoldReason(
         "Grace period",
         "container {container} of {subject} has not exited since it was told to stop",
         "for the grace period to end",
@@ -588,60 +600,60 @@ HOLD_REASONS = {
         setting="outcome",
     ),
     # Autoscalers.
-    "first check": _timer(
+    Reason.FIRST_CHECK: _timer(
         "Autoscaler",
         "{subject} has not checked its metrics yet",
         "before it first checks the metrics",
     ),
-    "next check": _timer(
+    Reason.NEXT_CHECK: _timer(
         "Autoscaler",
         "{subject} checks its metrics every 15 s",
         "before it checks the metrics",
         recurs=True,
     ),
-    "stabilization": HoldReason(
+    Reason.STABILIZATION: HoldReason(
         "Stabilization",
         "{subject} keeps {current:replica}, although {proposed} would be enough",
         "before it scales",
         "It checks every 15 s, and scales down only after a stabilization window of {seconds} s.",
         setting="seconds",
     ),
-    "no metrics": HoldReason(
+    Reason.NO_METRICS: HoldReason(
         "No metrics",
         "{subject} cannot scale: {message:…}",
         "for usable metrics",
         telling=Telling.NEVER,
     ),
     # The subject has no kind.
-    "scan": _timer(
+    Reason.SCAN: _timer(
         "Autoscaler",
         "the cluster autoscaler has yet to look at the pending pods",
         "for its next scan",
         "It looks for pods that fit on no node every 10 s.",
     ),
-    "provisioning": HoldReason(
+    Reason.PROVISIONING: HoldReason(
         "Provisioning", "the cloud is starting {subject}", "for the cloud to start a node"
     ),
-    "unneeded": _timer(
+    Reason.UNNEEDED: _timer(
         "Autoscaler",
         "{subject} is removed once it has been unneeded for long enough",
         "before it resizes the cluster",
     ),
     # The control plane. The subject is the Lease.
-    "lease": HoldReason(
+    Reason.LEASE: HoldReason(
         "Lease",
         "{who} cannot take over until {subject} expires",
         "for the previous leader's Lease to expire",
         "Only the leader may act.",
     ),
-    "renewal": HoldReason(
+    Reason.RENEWAL: HoldReason(
         "Renewal",
         "{who} cannot renew {subject}",
         "for a renewal of its Lease to succeed",
         "Without a renewal, it must stop.",
     ),
     # Only in a standalone etcd. The subject has no kind.
-    "etcd lease": _timer(
+    Reason.ETCD_LEASE: _timer(
         "Lease TTL", "a lease in etcd is about to expire", "for a lease to expire"
     ),
 }

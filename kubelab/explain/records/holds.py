@@ -13,11 +13,12 @@ from kubelab.explain.records.hold_reasons import HOLD_REASONS, SURVIVALS, HoldRe
 from kubelab.explain.sentences import unwrap_start_error
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.records.hold_log import HoldChange
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Hold, Subject
 from kubelab.sim.templates import fill_template, format_subject
 
 # The holds about a node that are recorded before it has registered.
-UNREGISTERED = ("provisioning",)
+UNREGISTERED = (Reason.PROVISIONING,)
 
 
 def find_subject(moment: SnapshotLike, subject: Subject) -> Obj | None:
@@ -83,9 +84,9 @@ def fill_hold_text(template: str, hold: Hold) -> str:
         "on": name_subject(hold.on) if hold.on else "",
         "who": who[:1].lower() + who[1:],
     }
-    if hold.reason == "grace period":
+    if hold.reason == Reason.GRACE_PERIOD:
         names["survival"] = describe_survival(hold.values)
-    elif hold.reason == "cannot start":
+    elif hold.reason == Reason.CANNOT_START:
         error = unwrap_start_error(str(hold.values.get("message", "")))
         names["message"] = error.removesuffix(": unknown")
     return fill_template(template, {**hold.values, **names})

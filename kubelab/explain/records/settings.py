@@ -17,9 +17,9 @@ from kubelab.node.kubelet.static_pods import VALID_POD
 from kubelab.sim.kernel import World
 from kubelab.sim.links import get_role
 from kubelab.sim.records.differences import ALL_NODES, CONTENTS, DATA, EMPTY_DATA, Difference
+from kubelab.sim.records.reason_names import Reason
 
 # The reason of a problem that is a changed setting.
-SETTING = "setting"
 MAX_VALUE_LENGTH = 50
 NODE_PROGRAMS = {"kubelet": "kubelet", "containerd": "runtime"}
 STATIC_PROGRAMS = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler")
@@ -29,14 +29,14 @@ PROBED = ("ports", "hostNetwork", "--secure-port", "--listen-metrics-urls", "hea
 # The plugins of CoreDNS that answer a probe, by the path that each one serves.
 PROBED_PLUGINS = {"/health": "health", "/ready": "ready"}
 # The settings that can give a component's pod, or a kubelet's node, a problem with some reason.
-SUSPECTS = {
-    "pull failed": ("image", "imagePullPolicy"),
-    "failed": ("resources.requests", "nodeSelector"),
-    "probe fails": PROBED,
-    "probe kills": PROBED,
-    "hook kills": ("lifecycle",),
-    "init container": ("initContainers",),
-    "under pressure": ("evictionHard",),
+SUSPECTS: dict[str, tuple[str, ...]] = {
+    Reason.PULL_FAILED: ("image", "imagePullPolicy"),
+    Reason.FAILED: ("resources.requests", "nodeSelector"),
+    Reason.PROBE_FAILS: PROBED,
+    Reason.PROBE_KILLS: PROBED,
+    Reason.HOOK_KILLS: ("lifecycle",),
+    Reason.INIT_CONTAINER: ("initContainers",),
+    Reason.UNDER_PRESSURE: ("evictionHard",),
 }
 # The controllers that an object depends on, unless there is only the one named after its kind.
 CONTROLLERS = {

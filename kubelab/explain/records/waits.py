@@ -17,6 +17,7 @@ from kubelab.explain.records.holds import (
 from kubelab.explain.records.holds import format_duration as format_duration
 from kubelab.explain.records.writers import iter_causes
 from kubelab.sim.kernel import SECOND, Event, World
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Hold
 
 # A shorter pause is not worth a chapter.
@@ -27,7 +28,10 @@ BRIEF_NS = 2 * SECOND
 WRITE_NS = SECOND // 10
 # A program that never ends, such as `sleep infinity`, has a timer that is longer than this.
 ENDLESS_NS = 10 * 365 * 86400 * SECOND
-PROBE_TIMERS, SYSTEM = ("probe delay", "liveness delay", "next probe"), "kube-system/"
+PROBE_TIMERS, SYSTEM = (
+    (Reason.PROBE_DELAY, Reason.LIVENESS_DELAY, Reason.NEXT_PROBE),
+    "kube-system/",
+)
 
 
 @dataclass(frozen=True)
@@ -47,21 +51,21 @@ def _build_timer(reason: str, row: HoldReason) -> Timer:
 
 
 # A story tells all back-offs as one type of wait.
-RETRY = _build_timer("retry", HOLD_REASONS["retry"])
+RETRY = _build_timer(Reason.RETRY, HOLD_REASONS[Reason.RETRY])
 TIMERS = {
     name: RETRY if row.is_retry else _build_timer(name, row) for name, row in HOLD_REASONS.items()
 }
-DEADLINE, EVICTION = TIMERS["progress deadline"], TIMERS["next eviction"]
-SCHEDULE, UNNAMED = TIMERS["schedule"], Timer("", "Pause", "")
+DEADLINE, EVICTION = TIMERS[Reason.PROGRESS_DEADLINE], TIMERS[Reason.NEXT_EVICTION]
+SCHEDULE, UNNAMED = TIMERS[Reason.SCHEDULE], Timer("", "Pause", "")
 # A kubelet does not know that mounted files are out of date, so it cannot record a hold for them.
 FILE_SYNC = Timer(
-    "file sync",
+    Reason.FILE_SYNC,
     "File sync",
     "",
     "Mounted files stay as they are until the kubelet next syncs the pod, about once a minute.",
 )
 # These run from an earlier moment, so a wait is only what is left of them.
-DEADLINES = ("progress deadline", "job deadline", "pod deadline")
+DEADLINES = (Reason.PROGRESS_DEADLINE, Reason.JOB_DEADLINE, Reason.POD_DEADLINE)
 
 
 class Wait(NamedTuple):
@@ -114,12 +118,12 @@ class Wait(NamedTuple):
 
 
 def _build_wait(hold: Hold, others: list[Hold], since_ns: int, until_ns: int) -> Wait:
-    if hold.reason == "program":
+    if hold.reason == Reason.PROGRAM:
         # The kubelet knows that a command is a hook, and the runtime knows how long it sleeps.
-        hooks = (one for one in others if (one.reason, one.subject) == ("hook", hold.subject))
+        hooks = (one for one in others if (one.reason, one.subject) == (Reason.HOOK, hold.subject))
         hold = next(hooks, hold)
     # The fault's timer stands for the operating system of the node that shuts down.
-    holder = f"kernel/{hold.subject.key}" if hold.reason == "power-off" else hold.holder
+    holder = f"kernel/{hold.subject.key}" if hold.reason == Reason.POWER_OFF else hold.holder
     row = get_reason(hold)
     timer = TIMERS.get(hold.reason) or _build_timer(hold.reason, row)
     if row.setting:
@@ -132,7 +136,7 @@ def _build_wait(hold: Hold, others: list[Hold], since_ns: int, until_ns: int) ->
 def list_pending_waits(world: World) -> list[Wait]:
     """Return the holds that have an end, earliest first."""
     holds = [hold for group in world.holds.open.values() for hold in group]
-    hooks = [hold for hold in holds if hold.reason == "hook"]
+    hooks = [hold for hold in holds if hold.reason == Reason.HOOK]
     waits = [
         _build_wait(hold, hooks, world.now, hold.until_ns)._replace(cause=hold.event)
         for hold in holds
@@ -145,7 +149,7 @@ def list_pending_waits(world: World) -> list[Wait]:
 
 def _is_routine(world: World, hold: Hold) -> bool:
     """Check for a periodic check or a quick retry, which promise no change."""
-    if hold.reason == "next check" or hold.until_ns == hold.since_ns:
+    if hold.reason == Reason.NEXT_CHECK or hold.until_ns == hold.since_ns:
         return True
     is_recorded = 0 < hold.event <= len(world.trace)
     set_ns = world.trace[hold.event - 1].ns if is_recorded else hold.since_ns
@@ -188,6 +192,6 @@ def _expires_in(hold: Hold, event: Event) -> bool:
 
 def _count_seconds(hold: Hold, since_ns: int) -> int:
     """Return how much of a pause a hold covers. A periodic check is the last resort."""
-    if hold.reason == "next check":
+    if hold.reason == Reason.NEXT_CHECK:
         return 0
     return round((hold.until_ns - max(hold.since_ns, since_ns)) / SECOND)

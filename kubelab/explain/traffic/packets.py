@@ -20,6 +20,7 @@ from kubelab.network.fabric import NO_POD_ROUTE, OUTSIDE_MACHINE
 from kubelab.node.runtime.pod_clients import get_depth_change
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import Event
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 
@@ -69,7 +70,7 @@ def shorten(key: str) -> str:
 
 def name_root_cause(problem: Problem | None) -> str:
     """Return a sentence with the root cause of a problem."""
-    if problem is None or problem.root.reason == "no endpoints":
+    if problem is None or problem.root.reason == Reason.NO_ENDPOINTS:
         return ""
     return f"The cause is that {problem.root.brief}."
 
@@ -140,7 +141,7 @@ class Failure:
         if stop and (stop.target == OUTSIDE_MACHINE or detail.get("verdict") == "lost"):
             if not self.service and ip_address(self.address).is_global:
                 title = f"the outside host {self.address} is not simulated"
-                return build_problem(Subject("Node", self.node), "no route", title, ONLY_SITE)
+                return build_problem(Subject("Node", self.node), Reason.NO_ROUTE, title, ONLY_SITE)
         if stop and stop.target == OUTSIDE_MACHINE and detail.get("verdict") == "lost":
             if cause := self._explain_outside(is_pod_address="is_pod_address" in detail):
                 return cause
@@ -148,14 +149,16 @@ class Failure:
             return cause
         if "listening" in detail:
             return self._explain_closed_port(detail["listening"], detail.get("other_protocols", ()))
-        other = build_problem(Subject("Node", self.node), "not delivered", why) if why else None
+        other = (
+            build_problem(Subject("Node", self.node), Reason.NOT_DELIVERED, why) if why else None
+        )
         return self._explain_loss(noun) or other
 
     def _explain_denial(self, gate: Obj, noun: str) -> Problem:
         """Name the policies that isolate the pod, and point at the one with the closest rule."""
         policy, rule = gate["rules"][0]["policy"], explain_drop(gate, self.client)
         text = f"a NetworkPolicy drops the {noun}"
-        problem = build_problem(Subject("NetworkPolicy", policy), "denied", text, rule)
+        problem = build_problem(Subject("NetworkPolicy", policy), Reason.DENIED, text, rule)
         if len(gate["selecting"]) > 1:
             return problem._replace(brief=f"{name_policies(gate['selecting'])} drop the {noun}")
         return problem._replace(brief=f"NetworkPolicy {shorten(policy)} drops the {noun}")
@@ -165,21 +168,21 @@ class Failure:
         subject = Subject("Node", self.node)
         advice = "From outside, use a node port, a LoadBalancer or kubectl port-forward."
         if is_pod_address:
-            return build_problem(subject, "no route", NO_POD_ROUTE, advice)
+            return build_problem(subject, Reason.NO_ROUTE, NO_POD_ROUTE, advice)
         title = f"no machine has the address {self.address}"
         if not self.service or self.is_node_port:
-            return build_problem(subject, "no route", title)
+            return build_problem(subject, Reason.NO_ROUTE, title)
         spec = get(find_object(self.moment, "Service", self.service), "spec")
         if self.address in (spec.get("clusterIP"), *(spec.get("clusterIPs") or ())):
             title = "a ClusterIP works only inside the cluster"
-            return build_problem(self.subject, "no route", title, advice)
+            return build_problem(self.subject, Reason.NO_ROUTE, title, advice)
         if self.address in (spec.get("externalIPs") or ()):
             why = "Kubernetes creates no route for the externalIPs of a Service."
-            return build_problem(self.subject, "no route", title, why)
+            return build_problem(self.subject, Reason.NO_ROUTE, title, why)
         if self.lacks_endpoints:
             return None
         title = f"the load balancer of {self.name} has no healthy node"
-        return build_problem(self.subject, "no healthy node", title)
+        return build_problem(self.subject, Reason.NO_HEALTHY_NODE, title)
 
     def _explain_service(self, stop: Mapping[str, Any]) -> Problem | None:
         """Recognize a Service that cannot take the packet, and rules that no longer match it."""
@@ -202,16 +205,18 @@ class Failure:
             title = f"{self.name} has no port {self.port}/{protocol}"
             if protocol == "ICMP":
                 title = f"{self.name} forwards only its ports, and a ping uses none"
-            return build_problem(self.subject, "no port", title, f"It has {join_names(ports)}.")
+            return build_problem(
+                self.subject, Reason.NO_PORT, title, f"It has {join_names(ports)}."
+            )
         if self.lacks_endpoints:
             title, cause = f"{self.name} has no ready endpoints", self.problems.find(self.subject)
             why = "" if spec.get("selector") else "It has no selector, so no controller adds any."
-            return build_problem(self.subject, "no endpoints", title, why, cause)
+            return build_problem(self.subject, Reason.NO_ENDPOINTS, title, why, cause)
         # kube-proxy drops a packet if the endpoints are all elsewhere, and otherwise rejects it.
         if "lacks_endpoints" in stop and stop["verdict"] == "dropped":
             why = "Its traffic policy is Local, so a node uses only its own pods."
             title = f"{self.name} has no endpoint on {self.node}"
-            return build_problem(self.subject, "no local endpoint", title, why)
+            return build_problem(self.subject, Reason.NO_LOCAL_ENDPOINT, title, why)
         # A packet that matches no rule is lost.
         if "lacks_endpoints" in stop or stop.get("verdict") == "lost":
             if problem := self._explain_missing_port(spec):
@@ -236,17 +241,17 @@ class Failure:
         if spec.get("selector"):
             # The controller copies the Service's ports, unless it cannot resolve a targetPort.
             title = f"no pod of {self.name} has the port that its targetPort names"
-            return build_problem(self.subject, "no named port", title)
+            return build_problem(self.subject, Reason.NO_NAMED_PORT, title)
         if self.problems.hides_causes:
             title = f"{self.name} has no endpoints for port {self.port}"
-            return build_problem(self.subject, "no named port", title)
+            return build_problem(self.subject, Reason.NO_NAMED_PORT, title)
         if namesakes:
             title = f"the EndpointSlices of {self.name} have its port only for {namesakes[0]}"
-            return build_problem(self.subject, "no named port", title)
+            return build_problem(self.subject, Reason.NO_NAMED_PORT, title)
         title = f"no port in the EndpointSlices of {self.name} has the name of its port"
         names = dict.fromkeys(f'"{row.get("name", "")}"' for row in rows)
         why = f'The Service has "{wanted[0]}", and they have {join_names(names, empty="no port")}.'
-        return build_problem(self.subject, "no named port", title, why)
+        return build_problem(self.subject, Reason.NO_NAMED_PORT, title, why)
 
     def _explain_stale_endpoint(self, rows: list[Obj], address: str) -> Problem | None:
         """Recognize an endpoint that has outlived its pod, or the pod's address."""
@@ -267,12 +272,12 @@ class Failure:
                 cause = self.problems.find_node_outage(node)
             else:
                 return None
-        return build_problem(self.subject, "stale endpoint", title, cause=cause)
+        return build_problem(self.subject, Reason.STALE_ENDPOINT, title, cause=cause)
 
     def _explain_stale_rules(self, symptom: str) -> Problem:
         title = f"the rules on {self.node} are out of date"
         cause = self.problems.find_outage(f"kube-proxy/{self.node}")
-        return build_problem(Subject("Node", self.node), "stale rules", title, symptom, cause)
+        return build_problem(Subject("Node", self.node), Reason.STALE_RULES, title, symptom, cause)
 
     def _find_stopped_kubelet(self, pod: Obj) -> Problem | None:
         """Return the fault that keeps a pod's dead container from being restarted or reported."""
@@ -300,11 +305,13 @@ class Failure:
         if not open_ports:
             if pod and (server := f"coredns/{name_of(pod)}") in self.problems.outages.stopped:
                 title = f"CoreDNS is stopped in {name}"
-                return build_problem(Subject(COMPONENT, server), "stopped", title)
+                return build_problem(Subject(COMPONENT, server), Reason.STOPPED, title)
             cause = (
                 (self.problems.find_for(pod) or self._find_stopped_kubelet(pod)) if pod else None
             )
-            problem = build_problem(subject, "no server", f"{name} listens on no port", cause=cause)
+            problem = build_problem(
+                subject, Reason.NO_SERVER, f"{name} listens on no port", cause=cause
+            )
             return problem._replace(values={"pod": pod})
         ports = join_names(map(str, open_ports))
         title, why = f"{name} does not listen on port {port}", f"It listens on {ports}."
@@ -313,7 +320,7 @@ class Failure:
             why = f"P{name[1:]} listens on {ports}." if pod else ""
         elif pod and not self.problems.hides_causes:
             why = self._explain_headless(pod, number) or why
-        problem = build_problem(subject, "closed port", title, why)
+        problem = build_problem(subject, Reason.CLOSED_PORT, title, why)
         return problem._replace(values={"port": port, "open_ports": list(open_ports), "pod": pod})
 
     def _explain_headless(self, pod: Obj, port: int) -> str:
@@ -334,8 +341,8 @@ class Failure:
             if target in outages.stopped:
                 why = f"{self.name} still lists the pod there as an endpoint." * bool(self.target)
                 title = f"the {noun} goes to {node}, which is powered off"
-                return build_problem(Subject("Node", node), "powered off", title, why)
+                return build_problem(Subject("Node", node), Reason.POWERED_OFF, title, why)
             if target and outages.links.is_partitioned(event.target, target):
                 title = f"a network partition separates {sender} from {node}"
-                return build_problem(describe_partition(outages).subject, "partitioned", title)
+                return build_problem(describe_partition(outages).subject, Reason.PARTITIONED, title)
         return None

@@ -22,6 +22,7 @@ from kubelab.network.payloads import Exchange, Resolution
 from kubelab.network.podclient import OUTSIDE
 from kubelab.network.resolvconf import CLUSTER_DNS, CLUSTER_DOMAIN
 from kubelab.sim.kernel import Event
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 DNS_SERVICE = Subject("Service", "kube-system/kube-dns")
@@ -137,14 +138,14 @@ def find_problem(problems: Problems, result: Result, service: Subject) -> Proble
             address, port = attempt.detail["connects"], attempt.detail["port"]
             failure = Failure(problems, packets, address, port, "the test client")
             problem = failure.find_problem("connection")
-    return problem or build_problem(service, "no response", "the connection gets no response")
+    return problem or build_problem(service, Reason.NO_RESPONSE, "the connection gets no response")
 
 
 def _find_lookup_problem(
     problems: Problems, result: Result, lookup: Resolution, service: Subject
 ) -> Problem:
     """Return the fact that decided a failed lookup, as a link in a chain of problems."""
-    silence = build_problem(DNS_SERVICE, "no response", "CoreDNS does not respond")
+    silence = build_problem(DNS_SERVICE, Reason.NO_RESPONSE, "CoreDNS does not respond")
     events = list(dropwhile(lambda one: one.verb != "lookup", result.events))
     if not events:
         return problems.find(DNS_SERVICE) or silence
@@ -153,7 +154,7 @@ def _find_lookup_problem(
         return cause.problem
     if cause.decider is Decider.NAME_SERVER and result.uses_other_dns:
         pod, text = Subject("Pod", result.probe.client.pod), "it does not use the cluster's DNS"
-        return build_problem(pod, "other name server", text, cause.why)
+        return build_problem(pod, Reason.OTHER_NAME_SERVER, text, cause.why)
     if cause.decider in (Decider.NO_ENDPOINTS, Decider.NETWORK):
         return problems.find(DNS_SERVICE) or cause.problem or silence
     if cause.problem:
@@ -162,13 +163,15 @@ def _find_lookup_problem(
         return told if is_truncated else cause.problem
     text = f"CoreDNS returns {lookup.rcode} for {lookup.name}"
     if problems.hides_causes or not cause.title:
-        return problems.find(service) or build_problem(DNS_SERVICE, "no record", text)
+        return problems.find(service) or build_problem(DNS_SERVICE, Reason.NO_RECORD, text)
     if cause.decider is Decider.NOT_SYNCED:
         # A CoreDNS that starts during an outage cannot read the Services.
-        return build_problem(DNS_SERVICE, "no record", cause.title, cause=problems.find_outage())
+        return build_problem(
+            DNS_SERVICE, Reason.NO_RECORD, cause.title, cause=problems.find_outage()
+        )
     # What is wrong with the Service matters only if the query has come as far as its records.
     own = problems.find(service) if cause.decider in IN_RECORDS else None
-    return own or build_problem(DNS_SERVICE, "no record", cause.title, cause.why)
+    return own or build_problem(DNS_SERVICE, Reason.NO_RECORD, cause.title, cause.why)
 
 
 def explain_failure(twin: ClusterLike, result: Result) -> str:

@@ -28,6 +28,7 @@ from kubelab.node.kubelet.volume import contents
 from kubelab.node.runtime.cri.container import Container
 from kubelab.node.runtime.filesystem.modes import get_size
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.records.reason_names import Reason
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.kubelet import Kubelet
@@ -219,9 +220,11 @@ class EvictionManager:
         kubelet = self.kubelet
         if resource:
             until_ns = kubelet.find_next_report()
-            kubelet.hold(kubelet.subject, "next eviction", until_ns=until_ns, resource=resource)
+            kubelet.hold(
+                kubelet.subject, Reason.NEXT_EVICTION, until_ns=until_ns, resource=resource
+            )
         else:
-            kubelet.release(kubelet.subject, "next eviction")
+            kubelet.release(kubelet.subject, Reason.NEXT_EVICTION)
 
     def update_holds(self) -> None:
         """Record when the next eviction, or the end of a condition, is due."""
@@ -231,7 +234,7 @@ class EvictionManager:
         for name, met_ns in self.met.items():
             if met_ns < kubelet.now < met_ns + self.transition_ns and not self.short:
                 until_ns = kubelet.find_next_report(met_ns + self.transition_ns)
-                kubelet.hold(node, "pressure", until_ns=until_ns, slot=name, condition=name)
+                kubelet.hold(node, Reason.PRESSURE, until_ns=until_ns, slot=name, condition=name)
             else:
                 kubelet.release(node, name)
 

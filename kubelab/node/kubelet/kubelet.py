@@ -53,6 +53,7 @@ from kubelab.node.runtime.cri.api import DEADLINE_EXCEEDED, CallResult
 from kubelab.node.runtime.cri.runtime_service import Runtime
 from kubelab.node.runtime.filesystem.disk import MachineResources
 from kubelab.sim.kernel import SECOND, Event, RoutineTimer
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 # The details of an event that say what the kubelet did about one pod.
@@ -527,7 +528,7 @@ class Kubelet(PortForwarder):
         self.static.scan()
         self.node.sync_network_plugin()
         self.node.sync_node_status()
-        self.release(self.subject, "status report")
+        self.release(self.subject, Reason.STATUS_REPORT)
         self.eviction.update_holds()
         self.runtime_state.update_hold()
 

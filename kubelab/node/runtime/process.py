@@ -41,6 +41,7 @@ from kubelab.node.runtime.resource_usage import busy_threads
 from kubelab.node.runtime.upstream import Upstream
 from kubelab.sim.interface.public import HidesInternals
 from kubelab.sim.log import AppendOnlyLog
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.tree import Obj
 
@@ -322,7 +323,7 @@ class Process(HidesInternals):
             pod = self.sandbox.config
             self.runtime.hold(
                 Subject("Pod", f"{pod.namespace}/{pod.name}"),
-                "program",
+                Reason.PROGRAM,
                 until_ns=self.runtime.now + round(seconds * 1e9),
                 timer=self.timers[name],
                 slot=f"{self.container_id}/{self.key}/{name}",

@@ -13,6 +13,7 @@ from kubelab.explain.health.clues import describe_limit
 from kubelab.explain.health.inference import get_subject
 from kubelab.explain.health.problems import Problem, Problems
 from kubelab.explain.records.holds import describe_hold, find_subject
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 from kubelab.tools.oncall import coverage
 from kubelab.tools.oncall.answer import CERTAIN, LIKELY, NO_ANSWER, UNKNOWN, Answer
@@ -22,18 +23,18 @@ from kubelab.tools.oncall.evidence import list_evidence
 START_SECONDS = 5
 # The reasons that describe a state without giving its cause.
 UNEXPLAINED = (
-    "not created",
-    "unobserved",
-    "undecided",
-    "starting",
-    "NotReady",
-    "other scheduler",
-    "terminating",
-    "unconfirmed",
-    "degraded",
-    "rollout",
-    "retry",
-    "no endpoints",
+    Reason.NOT_CREATED,
+    Reason.UNOBSERVED,
+    Reason.UNDECIDED,
+    Reason.STARTING,
+    Reason.NOT_READY,
+    Reason.OTHER_SCHEDULER,
+    Reason.TERMINATING,
+    Reason.UNCONFIRMED,
+    Reason.DEGRADED,
+    Reason.ROLLOUT,
+    Reason.RETRY,
+    Reason.NO_ENDPOINTS,
 )
 
 
@@ -127,10 +128,10 @@ class Case:
             sure, notes = LIKELY, ["That this setting is the cause is inferred."]
         elif root.is_inferred:
             sure, notes = LIKELY, ["This is inferred from the stored status and Events."]
-        elif root.reason == "init container":
+        elif root.reason == Reason.INIT_CONTAINER:
             sure = LIKELY
         # Starting a component again does not help if it has stopped for a reason of its own.
-        is_repeatable = bool(evidence) and root.reason == "stopped"
+        is_repeatable = bool(evidence) and root.reason == Reason.STOPPED
         advice = (problem.remedy,) if problem.remedy and not is_repeatable else ()
         answer = Answer(about, state, f"{problem.text}.", reasons, (), advice, sure, tuple(notes))
         if limit := describe_limit(self.problems, root):

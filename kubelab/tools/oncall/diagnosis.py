@@ -19,6 +19,7 @@ from kubelab.explain.health.routes import is_gateway_api
 from kubelab.explain.records.origins import describe_dropped_fields, explain_refusal, iter_writes
 from kubelab.sim.records import internal_errors
 from kubelab.sim.records.internal_errors import InternalError
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 from kubelab.tools.imported.agreement import get_unschedulable_message
 from kubelab.tools.oncall import (
@@ -45,7 +46,14 @@ DIAGNOSES = {
     "PersistentVolumeClaim": other_resources.diagnose_claim,
 }
 # The faults that are worth mentioning whichever object is diagnosed.
-GENERAL_FAULTS = ("powered off", "stopped", "no quorum", "partitioned", "expired", "impaired")
+GENERAL_FAULTS = (
+    Reason.POWERED_OFF,
+    Reason.STOPPED,
+    Reason.NO_QUORUM,
+    Reason.PARTITIONED,
+    Reason.EXPIRED,
+    Reason.IMPAIRED,
+)
 
 
 def find_object(cluster: ClusterLike, what: str, namespace: str = "") -> tuple[Kind, Obj]:
@@ -182,7 +190,7 @@ def _add_faults(case: Case, answer: Answer) -> Answer:
             state = "Degraded" if answer.state == "Healthy" else answer.state
             answer = answer._replace(state=state, says=says, parts=(*answer.parts, part))
     text = answer.text()
-    reasons = set(GENERAL_FAULTS) - ({"partitioned"} if _blames_partition(answer) else set())
+    reasons = set(GENERAL_FAULTS) - ({Reason.PARTITIONED} if _blames_partition(answer) else set())
     faults = [one.text for one in problems.faults if one.reason in reasons]
     untold = [one for one in problems.failed_settings if one.text not in text]
     faults += [f"{one.text}. {one.detail}".rstrip(". ") for one in untold]
@@ -191,7 +199,7 @@ def _add_faults(case: Case, answer: Answer) -> Answer:
 
 
 def _blames_partition(answer: Answer) -> bool:
-    is_own = answer.root_cause is not None and answer.root_cause.reason == "partitioned"
+    is_own = answer.root_cause is not None and answer.root_cause.reason == Reason.PARTITIONED
     return is_own or any(map(_blames_partition, answer.parts))
 
 
@@ -245,7 +253,7 @@ def _diagnose_unscheduled_pod(case: Case, pod: Obj) -> Answer:
         return Answer(about, "NoScheduler", headline, tuple(reasons), sure=LIKELY)
     answer = waiting.diagnose_pending_pod(case.twin, scheduler, pod)
     if answer.state == "Schedulable" and (problem := case.problems.find_for(pod)) and problem.hold:
-        if problem.reason == "volume binding":
+        if problem.reason == Reason.VOLUME_BINDING:
             return case.explain(about, "VolumeBinding", problem)
         message = problem.hold.values.get("message") or problem.text
         return answer._replace(reasons=(f"the scheduler's last attempt failed: {message}",))

@@ -22,6 +22,7 @@ from kubelab.explain.records.holds import find_subject
 from kubelab.explain.records.logs import read_exit_message, read_log
 from kubelab.explain.sentences import unwrap_start_error
 from kubelab.sim.records.differences import CONTENTS, DATA, EMPTY_DATA
+from kubelab.sim.records.reason_names import Reason
 
 MAX_LOG_LINES = 3
 MAX_LINE_LENGTH = 300
@@ -47,7 +48,7 @@ def _read_symptom(problems: Problems, root: Problem) -> list[str]:
         return []
     if root.subject.kind == "component":
         return read_component(cluster, root.subject.key)
-    if root.reason == "NotReady" and not root.cause:
+    if root.reason == Reason.NOT_READY and not root.cause:
         return read_component(cluster, f"kubelet/{root.subject.key}")
     pod = find_subject(cluster.moment(), root.subject) if root.subject.kind == "Pod" else None
     if pod is None or not (container := find_container(pod, root)):
@@ -58,7 +59,7 @@ def _read_symptom(problems: Problems, root: Problem) -> list[str]:
     if root.reason in EXITS:
         if command := format_command(cluster, pod, container):
             facts.append(f"container {name} runs: {command}")
-    elif "probe" not in root.values or root.reason == "probe error":
+    elif "probe" not in root.values or root.reason == Reason.PROBE_ERROR:
         return []
     node = get(pod, "spec", "nodeName", default="")
     facts += _quote(read_log(cluster, node, namespace_of(pod), name_of(pod), name))

@@ -7,16 +7,24 @@ from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.explain.health.clues import compare_volumes
 from kubelab.explain.health.inference import is_ready
 from kubelab.sim.interface.plurals import join_names
+from kubelab.sim.records.reason_names import Reason
 from kubelab.tools.oncall import coverage
 from kubelab.tools.oncall.answer import UNKNOWN, Answer, format_age, format_count
 from kubelab.tools.oncall.case import Case, format_about, format_name
 
 # The conditions that are False on a healthy object.
 NEGATIVE_CONDITIONS = ("ScalingLimited", "Degraded", "Stalled", "Failed", "Denied", "Dangling")
-NODE_STATES = {"under pressure": "Pressure", "cordoned": "Cordoned"}
-CLAIM_STATES = {"lost": "Lost", "no class": "NoClass", "provisioner": "Provisioning"}
-CLAIM_STATES |= {"first consumer": "WaitForFirstConsumer", "not provisioned": "ProvisioningFailed"}
-CLAIM_STATES |= {"unknown provisioner": "Provisioning"}
+NODE_STATES: dict[str, str] = {Reason.UNDER_PRESSURE: "Pressure", Reason.CORDONED: "Cordoned"}
+CLAIM_STATES: dict[str, str] = {
+    Reason.LOST: "Lost",
+    Reason.NO_CLASS: "NoClass",
+    Reason.PROVISIONER: "Provisioning",
+}
+CLAIM_STATES |= {
+    Reason.FIRST_CONSUMER: "WaitForFirstConsumer",
+    Reason.NOT_PROVISIONED: "ProvisioningFailed",
+}
+CLAIM_STATES |= {Reason.UNKNOWN_PROVISIONER: "Provisioning"}
 
 
 def diagnose_node(case: Case, node: Obj) -> Answer:
@@ -53,7 +61,7 @@ def diagnose_claim(case: Case, claim: Obj) -> Answer:
         headline = f"PersistentVolumeClaim {key_of(claim)} is bound to the volume {volume}."
         return Answer(about, "Bound", headline)
     answer = case.explain(about, CLAIM_STATES.get(problem.reason, "Pending"), problem)
-    if problem.reason == "first consumer":
+    if problem.reason == Reason.FIRST_CONSUMER:
         users = [
             pod
             for pod in case.stored.moment.list("Pod", namespace_of(claim))
@@ -62,10 +70,10 @@ def diagnose_claim(case: Case, claim: Obj) -> Answer:
         ]
         reasons = () if users else ("no pod uses the claim yet",)
         answer = answer._replace(reasons=reasons, parts=case.follow(*users[:1]))
-    if problem.reason == "no class":
+    if problem.reason == Reason.NO_CLASS:
         classes = join_names(map(name_of, case.stored.list_kind("StorageClass")))
         answer = answer._replace(advice=(*answer.advice, f"Available StorageClasses: {classes}."))
-    if problem.reason != "lost":
+    if problem.reason != Reason.LOST:
         offers = compare_volumes(claim, case.stored.list_kind("PersistentVolume"))
         answer = answer._replace(reasons=tuple(dict.fromkeys([*answer.reasons, *offers])))
     return answer

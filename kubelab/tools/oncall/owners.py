@@ -13,6 +13,7 @@ from kubelab.explain.health.clues import list_clues, list_outdated
 from kubelab.explain.health.doubts import iter_workload_doubts
 from kubelab.explain.health.inference import get_subject
 from kubelab.explain.health.problems import Problem
+from kubelab.sim.records.reason_names import Reason
 from kubelab.tools.oncall import coverage
 from kubelab.tools.oncall.answer import LIKELY, Answer, format_age, format_count
 from kubelab.tools.oncall.case import Case, format_about, format_name
@@ -37,7 +38,7 @@ def diagnose_workload(case: Case, owner: Obj) -> Answer:
     failed = [pod for pod in owned if get(pod, "status", "phase") == "Failed"]
     if is_true(status, "Complete"):
         return Answer(about, "Complete", f"{name} completed successfully.")
-    if problem and problem.reason == "job failed":
+    if problem and problem.reason == Reason.JOB_FAILED:
         reason = next(
             row["reason"] for row in owner["status"]["conditions"] if row["type"] == "Failed"
         )
@@ -68,7 +69,7 @@ def diagnose_workload(case: Case, owner: Obj) -> Answer:
     )
     reasons: tuple[str, ...] = ()
     # The pods of a Deployment whose ReplicaSets were not read are known only by their names.
-    if problem and (missing or parts or is_rolling or problem.reason == "unobserved"):
+    if problem and (missing or parts or is_rolling or problem.reason == Reason.UNOBSERVED):
         reasons, more = _explain_controller(case, owner, problem, missing, failed)
         # A pod that is merely starting adds nothing to a known cause.
         parts = more + tuple(one for one in parts if not (more and one.state == "Starting"))
@@ -90,7 +91,9 @@ def _explain_controller(
     if missing and not case.problems.find_outage():
         if rejection := diagnose_rejection(case.twin, owner, missing):
             clues = (
-                list_clues(case.problems, problem.root) if problem.root.reason == "refused" else []
+                list_clues(case.problems, problem.root)
+                if problem.root.reason == Reason.REFUSED
+                else []
             )
             # An imported cluster has no record of the controller's own request.
             if rejection.origin and not (clues or case.cluster.history.hides_causes):
@@ -103,7 +106,7 @@ def _explain_controller(
     pod = next((one for one in problem.chain if one.subject.kind == "Pod"), None)
     if pod is None or not (obj := case.find(*pod.subject)):
         cause = problem.cause or problem
-        if cause.root.reason != "refused":
+        if cause.root.reason != Reason.REFUSED:
             return (), (case.explain(about, "NotCreated", cause),)
         note = "This is the controller's last error. A dry run of the pod alone succeeds."
         answer = case.explain(about, "FailedCreate", cause.root)
@@ -155,7 +158,7 @@ def diagnose_cronjob(case: Case, cron: Obj) -> Answer:
     if parts:
         headline = f"{name} has {format_count(len(parts), 'Job')} with a problem."
         return Answer(about, "Degraded", headline, holds, parts=parts)
-    if any(hold.reason == "Forbid" for hold in case.problems.holds.get(get_subject(cron), ())):
+    if any(hold.reason == Reason.FORBID for hold in case.problems.holds.get(get_subject(cron), ())):
         headline = f"{name} misses its schedule, because an earlier Job is still running."
         return Answer(about, "Degraded", headline, holds)
     last = get(cron, "status", "lastScheduleTime")

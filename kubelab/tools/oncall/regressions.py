@@ -16,6 +16,7 @@ from kubelab.api.objects import Obj, controller_of, get, key_of, name_of, namesp
 from kubelab.explain.health import inference, summary
 from kubelab.explain.health.faults import COMPONENT
 from kubelab.explain.health.problems import WORKLOADS, Problem
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 from kubelab.tools.oncall.answer import Answer
 from kubelab.tools.oncall.case import format_about
@@ -23,7 +24,13 @@ from kubelab.tools.oncall.diagnosis import open_case
 from kubelab.tools.oncall.templates import belongs_to_node, get_desired_pod_count
 
 # These are among the faults of a cluster, but need not do any harm.
-HARMLESS_FAULTS = ("cordoned", "paused", "suspend", "impaired", "requests fail")
+HARMLESS_FAULTS = (
+    Reason.CORDONED,
+    Reason.PAUSED,
+    Reason.SUSPEND,
+    Reason.IMPAIRED,
+    Reason.REQUESTS_FAIL,
+)
 # These come and go by themselves.
 IGNORED_PREFIXES = ("/registry/events/", "/registry/leases/", "/registry/masterleases/")
 # These have no owner reference, but only follow a Service.
@@ -88,7 +95,7 @@ class EndState:
                     yield obj
 
     def _count_failing_pods(self, obj: Obj, problem: Problem) -> int:
-        if self._case.facts is not None and problem.root.reason != "refused":
+        if self._case.facts is not None and problem.root.reason != Reason.REFUSED:
             # The images of an imported cluster do not run, so their readiness says nothing.
             return 0
         if obj["kind"] in ("Job", "Pod"):
@@ -181,7 +188,9 @@ class EndState:
 
     def list_new_faults(self, baseline: EndState) -> tuple[str, ...]:
         """Describe the faults of nodes and components that the baseline does not have."""
-        not_ready = {name for one in self._faults if one.reason == "NotReady" for name in one.names}
+        not_ready = {
+            name for one in self._faults if one.reason == Reason.NOT_READY for name in one.names
+        }
 
         def is_new(part: Problem) -> bool:
             # That a node is NotReady says enough about its own components.
@@ -256,7 +265,12 @@ def _is_part(part: Problem, fault: Problem) -> bool:
 
 def _identify(fault: Problem) -> tuple[Subject, str]:
     """Return what is the same about a fault in both forks, although its stage can differ."""
-    is_down = fault.reason in ("powered off", "NotReady", "stopped", "no quorum")
+    is_down = fault.reason in (
+        Reason.POWERED_OFF,
+        Reason.NOT_READY,
+        Reason.STOPPED,
+        Reason.NO_QUORUM,
+    )
     return fault.subject, "down" if is_down else fault.reason
 
 

@@ -19,6 +19,7 @@ from kubelab.explain.traffic.own_requests import list_recent_calls
 from kubelab.explain.traffic.probes import explain_search_exit
 from kubelab.node.runtime.filesystem.refusals import is_limit
 from kubelab.sim.kernel import SECOND, parse_timestamp
+from kubelab.sim.records.reason_names import Reason
 from kubelab.tools.oncall import clients, services, volumes
 from kubelab.tools.oncall.answer import LIKELY, Answer, format_age, format_count
 from kubelab.tools.oncall.case import Case, format_about
@@ -52,7 +53,7 @@ def diagnose_scheduled_pod(case: Case, pod: Obj) -> Answer:
         return check_ready_pods(case, Answer(about, "Healthy", headline), [pod])
     state = _get_state(pod, problem)
     answer = case.explain(about, state, problem)
-    if problem.reason == "pull failed":
+    if problem.reason == Reason.PULL_FAILED:
         if _has_outdated_image(case, pod):
             command = f"kubectl delete pod {name_of(pod)} -n {namespace_of(pod)}"
             return answer._replace(advice=(f"{OUTDATED_ADVICE} {command}",))
@@ -65,7 +66,7 @@ def diagnose_scheduled_pod(case: Case, pod: Obj) -> Answer:
     refusal = find_container_refusal(case.cluster, problem, pod)
     is_refused = refusal is not None and not is_limit(refusal)
     if (
-        problem.reason == "probe error"
+        problem.reason == Reason.PROBE_ERROR
         or (source != "log" and is_refused)
         or (source == "no log" and problem.reason in EXITS)
     ):
@@ -109,7 +110,7 @@ def _get_state(pod: Obj, problem: Problem) -> str:
     phase = get(pod, "status", "phase", default="Pending")
     if inference.is_deleted(pod):
         return "Terminating"
-    if problem.reason == "node lost":
+    if problem.reason == Reason.NODE_LOST:
         return "NodeLost"
     if phase == "Failed":
         return str(get(pod, "status", "reason") or "Failed")
@@ -120,11 +121,11 @@ def _get_state(pod: Obj, problem: Problem) -> str:
         if get(status, "state", "terminated", "exitCode"):
             return "Error"
     if phase == "Pending":
-        is_normal = problem.is_passing or problem.reason == "init container"
+        is_normal = problem.is_passing or problem.reason == Reason.INIT_CONTAINER
         return "Starting" if is_normal else "ContainerCreating"
     if inference.is_ready(pod):
         return "Degraded"
-    return "ReadinessGates" if problem.reason == "readiness gates" else "NotReady"
+    return "ReadinessGates" if problem.reason == Reason.READINESS_GATES else "NotReady"
 
 
 def check_ready_pods(case: Case, answer: Answer, pods: list[Obj]) -> Answer:

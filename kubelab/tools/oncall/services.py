@@ -25,7 +25,6 @@ from kubelab.explain.health.inference import (
     is_ready,
 )
 from kubelab.explain.health.problems import RootCause
-from kubelab.explain.records.settings import SETTING
 from kubelab.explain.sentences import join_sentences
 from kubelab.explain.traffic.probes import (
     Client,
@@ -41,6 +40,7 @@ from kubelab.network.payloads import Exchange, get_note
 from kubelab.network.podclient import OUTSIDE
 from kubelab.network.policy import parse_policy
 from kubelab.sim.interface.plurals import join_names
+from kubelab.sim.records.reason_names import Reason
 from kubelab.tools.oncall.answer import CERTAIN, LIKELY, UNKNOWN, Answer, format_count
 from kubelab.tools.oncall.case import Case, format_about, format_name
 from kubelab.tools.oncall.clients import DNS_SERVICE, follow_dns, has_dns
@@ -169,7 +169,7 @@ def _test_service(case: Case, service: Obj, answer: Answer) -> Answer:
     passed -= {one.probe.client for one in failed}
     allowed = [str(client) for client in clients if client in passed]
     is_policy = bool(failed) and all(one.is_denied or one.uses_other_dns for one in failed)
-    is_policy &= not (answer.root_cause and answer.root_cause.reason == SETTING)
+    is_policy &= not (answer.root_cause and answer.root_cause.reason == Reason.SETTING)
     notes = (f"Connections from {join_names(allowed)} succeed.",) if allowed and is_policy else ()
     return answer._replace(
         state="Degraded" if answer.state == "Healthy" else answer.state,

@@ -23,6 +23,7 @@ from kubelab.network.load_balancer import is_manual
 from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.sim.kernel import Event, World
 from kubelab.sim.links import get_role
+from kubelab.sim.records.reason_names import DecisionReason
 from kubelab.sim.records.reasons import Subject, get_reason
 from kubelab.views.architecture_view import steps
 from kubelab.views.architecture_view.facts import obstacles, store, traffic
@@ -77,7 +78,9 @@ def _get_event_topic(event: Event) -> str:
         return "write"
     if "routing" in detail:
         return "routing"
-    is_election = "leads" in detail or (get_reason(detail) in ("lead", "stop-leading"))
+    is_election = "leads" in detail or (
+        get_reason(detail) in (DecisionReason.LEAD, DecisionReason.STOP_LEADING)
+    )
     if is_election or ("role" in detail and event.target.startswith("etcd")):
         return f"role/{event.target}"
     return "request" if traffic.is_finished_request(event) else ""
@@ -540,7 +543,12 @@ def _list_components(cluster: ClusterLike, index: Index, moment: int) -> dict[st
             leader = None
             if number := index.find_last(f"role/{name}", moment):
                 event = cluster.trace[number - 1]
-                field = "act" if get_reason(event.detail) in ("lead", "stop-leading") else "leads"
+                field = (
+                    "act"
+                    if get_reason(event.detail)
+                    in (DecisionReason.LEAD, DecisionReason.STOP_LEADING)
+                    else "leads"
+                )
                 fact = cite(event, "role" if get_role(name) == "etcd" else field)
                 leader = fact if fact["value"] in ("leader", "lead", True) else None
             groups[get_role(name)].append({"name": name, "leader": leader})

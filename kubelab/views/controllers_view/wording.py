@@ -9,6 +9,7 @@ from kubelab.explain.records.holds import name_subject
 from kubelab.explain.records.writers import get_decision
 from kubelab.sim.interface.plurals import format_count, join_names
 from kubelab.sim.kernel import Event
+from kubelab.sim.records.reason_names import DecisionReason
 from kubelab.sim.records.reasons import Decision, Subject
 from kubelab.views.controllers_view.gauges import AUTOSCALER
 from kubelab.views.controllers_view.work import Work, get_pod_verb
@@ -27,14 +28,14 @@ COMPARISON_CAPTIONS = {
 }
 COMPLETION_CAPTIONS = ("completions", "pods succeeded")
 # What a controller saw, by the reason of its decision, where the reason's own clause is too long.
-SIGHTS = {
-    "delete-ownerless": "owner {owner} is gone",
-    "delete-misplaced": "owner {owner} is in namespace {home}",
-    "delete-mismatched": "owner {owner} has another UID",
-    "delete-dependent": "owner {owner} is being deleted",
-    "evict-after-toleration": "the toleration of {patience} has expired",
-    "bind-claim": "a volume is reserved for the claim",
-    "provision-volume": "the claim has no volume",
+SIGHTS: dict[str, str] = {
+    DecisionReason.DELETE_OWNERLESS: "owner {owner} is gone",
+    DecisionReason.DELETE_MISPLACED: "owner {owner} is in namespace {home}",
+    DecisionReason.DELETE_MISMATCHED: "owner {owner} has another UID",
+    DecisionReason.DELETE_DEPENDENT: "owner {owner} is being deleted",
+    DecisionReason.EVICT_AFTER_TOLERATION: "the toleration of {patience} has expired",
+    DecisionReason.BIND_CLAIM: "a volume is reserved for the claim",
+    DecisionReason.PROVISION_VOLUME: "the claim has no volume",
 }
 # What it sees while it waits, by the reason of its hold.
 HOLD_SIGHTS = {
@@ -43,57 +44,88 @@ HOLD_SIGHTS = {
     "schedule": "the next run is not due yet",
 }
 # What it does, where the `act` of its event is too long or too short.
-ACTIONS = {
-    "create-replica-set": "create a ReplicaSet of {size}",
-    "replace-replica-set": "create a ReplicaSet of {size}",
-    "scale-up-by-surge": "scale the new one to {after}",
-    "scale-replica-set": "scale ReplicaSet to {after}",
+ACTIONS: dict[str, str] = {
+    DecisionReason.CREATE_REPLICA_SET: "create a ReplicaSet of {size}",
+    DecisionReason.REPLACE_REPLICA_SET: "create a ReplicaSet of {size}",
+    DecisionReason.SCALE_UP_BY_SURGE: "scale the new one to {after}",
+    DecisionReason.SCALE_REPLICA_SET: "scale ReplicaSet to {after}",
     **dict.fromkeys(
-        ("scale-down-old", "scale-down-unavailable", "scale-down-to-recreate"),
+        (
+            DecisionReason.SCALE_DOWN_OLD,
+            DecisionReason.SCALE_DOWN_UNAVAILABLE,
+            DecisionReason.SCALE_DOWN_TO_RECREATE,
+        ),
         "scale the old one to {after}",
     ),
-    "create-stateful-claims": "create {count:claim}",
-    "complete-job": "mark it Complete",
-    "complete-empty-job": "mark it Complete",
-    "fail-job": "mark it Failed",
-    "start-job": "create a Job",
-    "overlap-job": "create a Job",
-    "add-taints": "add {taint} {added}",
-    "remove-taints": "remove {taint} {removed}",
-    "provision-volume": "create a volume",
-    "bind-claim": "bind the claim",
-    "orphan-dependents": "orphan {count:dependent}",
-    "empty-namespace": "delete its content",
-    "find-garbage-pods": "find {count:pod} to delete",
-    "allow-disruptions": "allow {count:disruption}",
-    "delete-storage": "delete its storage",
-    "create-default-object": "create {object}",
-    "repair-default-object": "restore {object}",
-    "delete-certificate-requests": "delete {count:old request}",
-    "mirror-endpoints": "mirror the endpoints",
-    "delete-endpoints": "delete the endpoints",
-    **dict.fromkeys(("create-endpoints", "create-empty-endpoints"), "publish the endpoints"),
+    DecisionReason.CREATE_STATEFUL_CLAIMS: "create {count:claim}",
+    DecisionReason.COMPLETE_JOB: "mark it Complete",
+    DecisionReason.COMPLETE_EMPTY_JOB: "mark it Complete",
+    DecisionReason.FAIL_JOB: "mark it Failed",
+    DecisionReason.START_JOB: "create a Job",
+    DecisionReason.OVERLAP_JOB: "create a Job",
+    DecisionReason.ADD_TAINTS: "add {taint} {added}",
+    DecisionReason.REMOVE_TAINTS: "remove {taint} {removed}",
+    DecisionReason.PROVISION_VOLUME: "create a volume",
+    DecisionReason.BIND_CLAIM: "bind the claim",
+    DecisionReason.ORPHAN_DEPENDENTS: "orphan {count:dependent}",
+    DecisionReason.EMPTY_NAMESPACE: "delete its content",
+    DecisionReason.FIND_GARBAGE_PODS: "find {count:pod} to delete",
+    DecisionReason.ALLOW_DISRUPTIONS: "allow {count:disruption}",
+    DecisionReason.DELETE_STORAGE: "delete its storage",
+    DecisionReason.CREATE_DEFAULT_OBJECT: "create {object}",
+    DecisionReason.REPAIR_DEFAULT_OBJECT: "restore {object}",
+    DecisionReason.DELETE_CERTIFICATE_REQUESTS: "delete {count:old request}",
+    DecisionReason.MIRROR_ENDPOINTS: "mirror the endpoints",
+    DecisionReason.DELETE_ENDPOINTS: "delete the endpoints",
+    **dict.fromkeys(
+        (DecisionReason.CREATE_ENDPOINTS, DecisionReason.CREATE_EMPTY_ENDPOINTS),
+        "publish the endpoints",
+    ),
     **{name: UPDATE_TEXT for name, one in REASONS.items() if one.action == UPDATES_ENDPOINTS},
-    **dict.fromkeys(("autoscale", "autoscale-down", "autoscale-stabilized"), "scale to {size}"),
+    **dict.fromkeys(
+        (
+            DecisionReason.AUTOSCALE,
+            DecisionReason.AUTOSCALE_DOWN,
+            DecisionReason.AUTOSCALE_STABILIZED,
+        ),
+        "scale to {size}",
+    ),
 }
 # The pod garbage collector marks a pod as Failed before it deletes it.
 COLLECTIONS = (
-    *("collect-unscheduled-pod", "collect-pod-without-node"),
-    *("collect-out-of-service-pod", "collect-terminated-pod"),
+    *(DecisionReason.COLLECT_UNSCHEDULED_POD, DecisionReason.COLLECT_POD_WITHOUT_NODE),
+    *(DecisionReason.COLLECT_OUT_OF_SERVICE_POD, DecisionReason.COLLECT_TERMINATED_POD),
 )
 # The verbs of the decisions that have one object each, several of which a step may tell.
-VERBS = {
-    **dict.fromkeys(("delete-ownerless", "delete-misplaced", "delete-mismatched"), "delete"),
-    "delete-dependent": "delete",
-    "delete-expired-job": "delete",
+VERBS: dict[str, str] = {
+    **dict.fromkeys(
+        (
+            DecisionReason.DELETE_OWNERLESS,
+            DecisionReason.DELETE_MISPLACED,
+            DecisionReason.DELETE_MISMATCHED,
+        ),
+        "delete",
+    ),
+    DecisionReason.DELETE_DEPENDENT: "delete",
+    DecisionReason.DELETE_EXPIRED_JOB: "delete",
     **dict.fromkeys(COLLECTIONS, "delete"),
-    "evict-after-toleration": "evict",
-    "evict-intolerant-pod": "evict",
-    "evict-pod-without-node": "evict",
+    DecisionReason.EVICT_AFTER_TOLERATION: "evict",
+    DecisionReason.EVICT_INTOLERANT_POD: "evict",
+    DecisionReason.EVICT_POD_WITHOUT_NODE: "evict",
 }
 # These create their pods in batches that double in size.
-CREATIONS = {"create-pods", "create-refused-pods", "create-job-pods", "create-daemon-pods"}
-DELETIONS = {"delete-pods", "delete-job-pods", "delete-daemon-pods", "delete-old-daemon-pods"}
+CREATIONS = {
+    DecisionReason.CREATE_PODS,
+    DecisionReason.CREATE_REFUSED_PODS,
+    DecisionReason.CREATE_JOB_PODS,
+    DecisionReason.CREATE_DAEMON_PODS,
+}
+DELETIONS = {
+    DecisionReason.DELETE_PODS,
+    DecisionReason.DELETE_JOB_PODS,
+    DecisionReason.DELETE_DAEMON_PODS,
+    DecisionReason.DELETE_OLD_DAEMON_PODS,
+}
 NOUNS = {"Pod": "pod", "Node": "node", "PersistentVolumeClaim": "claim"}
 WATCH_TYPES = {"ADDED": "added", "DELETED": "deleted"}
 
@@ -121,7 +153,7 @@ def describe_sight(work: Sequence[Work]) -> str:
     if len(sights) == 1:
         return _shorten(min(sights))
     reasons = {one.decision.reason for one in work if one.decision}
-    return "their owners are gone" if reasons == {"delete-ownerless"} else ""
+    return "their owners are gone" if reasons == {DecisionReason.DELETE_OWNERLESS} else ""
 
 
 def _describe_sight(work: Work) -> str:
@@ -155,7 +187,7 @@ def describe_work(work: Sequence[Work]) -> str:
         return _describe_pods("create" if reasons <= CREATIONS else "delete", work)
     if last.decision.reason in VERBS:
         return f"{VERBS[last.decision.reason]} {count_subjects([one.subject for one in work])}"
-    if last.decision.reason in ("adopt", "release") and written:
+    if last.decision.reason in (DecisionReason.ADOPT, DecisionReason.RELEASE) and written:
         return f"{last.decision.reason} {count_subjects(written)}"
     if len(work) > 1 and (verb := get_pod_verb(work)):
         # A StatefulSet decides about each pod by name.

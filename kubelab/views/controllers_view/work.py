@@ -12,6 +12,7 @@ from kubelab.explain.readers.milestones import Milestone
 from kubelab.explain.records.actions import REJECTION_CODES
 from kubelab.explain.records.writers import get_decision, get_request, iter_causes
 from kubelab.sim.kernel import Event
+from kubelab.sim.records.reason_names import DecisionReason
 from kubelab.sim.records.reasons import Decision, Hold, Subject
 from kubelab.sim.trace import Trace
 from kubelab.views.controllers_view.gauges import COLLECTOR, KINDS, Slot
@@ -104,7 +105,7 @@ def _is_sent_for(request: Event, work: Work) -> bool:
     decision = get_decision(request)
     if decision and work.decision:
         # A routine report in the same reconciliation has a decision of its own.
-        return decision.event == work.event.id and decision.reason != "report-status"
+        return decision.event == work.event.id and decision.reason != DecisionReason.REPORT_STATUS
     return request.cause == work.event.id and request.detail.get("kind") != "Event"
 
 

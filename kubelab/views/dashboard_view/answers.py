@@ -20,6 +20,7 @@ from kubelab.explain.health.inference import Stored, is_ready
 from kubelab.explain.past import find_object, split_name
 from kubelab.explain.records.outages import list_stopped_components
 from kubelab.sim.kernel import Event
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 from kubelab.views.controllers_view.view import KIND as CONTROLLERS
 from kubelab.views.core.cursor import Cursor
@@ -58,7 +59,7 @@ def build_panel(shown: Any, kind: Kind, options: dict[str, Any], cursor: Cursor)
 def explain_item(item: tuple[str, str], cluster: ClusterLike, cursor: Cursor, _: object) -> str:
     """Return what is wrong with an item or, for a healthy pod, how it got its node."""
     problem = cursor.read_problems(cluster).find(Subject(*item))
-    if problem is not None and problem.reason != "missing":
+    if problem is not None and problem.reason != Reason.MISSING:
         text = summary.explain(problem)
         return f"{text if text.startswith(item[1]) else text[0].upper() + text[1:]}."
     decision = _find_decision(cluster, item[1], cursor.event) if item[0] == "Pod" else None

@@ -16,6 +16,7 @@ from kubelab.explain.health.problems import Problem, Problems, build_problem
 from kubelab.explain.health.summary import list_troubles
 from kubelab.explain.records.holds import find_subject, name_subject
 from kubelab.sim.kernel import SECOND, parse_timestamp
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.running.idle import is_settled
 from kubelab.views.core.cursor import Cursor
 
@@ -52,7 +53,7 @@ def _iter_route_problems(problems: Problems, *, is_at_rest: bool) -> Iterator[Pr
                 subject = get_subject(obj)
                 for address, reason in routes.list_faults(problems, obj)[:1]:
                     text = f"{name_subject(subject)} cannot serve {address}, because {reason}"
-                    yield build_problem(subject, "dead route", text)
+                    yield build_problem(subject, Reason.DEAD_ROUTE, text)
 
 
 def _has_lasted(problems: Problems, problem: Problem) -> bool:
@@ -62,4 +63,4 @@ def _has_lasted(problems: Problems, problem: Problem) -> bool:
     if obj and not since:
         since = get_condition(obj, "Ready").get("lastTransitionTime")
     is_late = bool(since) and problems.stored.now_ns - parse_timestamp(since) > STUCK_AFTER_NS
-    return is_late or problem.reason == "restarts"
+    return is_late or problem.reason == Reason.RESTARTS

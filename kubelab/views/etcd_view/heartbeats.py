@@ -10,6 +10,7 @@ from kubelab.control_plane.controllers.nodelifecycle.node_lifecycle_controller i
 )
 from kubelab.explain.past import read_key_at
 from kubelab.explain.records.holds import list_holds
+from kubelab.sim.records.reason_names import Reason
 from kubelab.views.core.drawing.evidence import Fact, cite_key
 from kubelab.views.core.inspection.changes import flatten_value
 from kubelab.views.core.inspection.etcd_journal import Entry, Journal, get_key_of
@@ -39,7 +40,9 @@ class Silence(TypedDict):
 
 def find_silent_node(cluster: ClusterLike, event: int) -> SilentNode | None:
     """Return the node that fell silent last, as long as its grace period lasts."""
-    names = [one.subject.key for one in list_holds(cluster, event) if one.reason == "heartbeat"]
+    names = [
+        one.subject.key for one in list_holds(cluster, event) if one.reason == Reason.HEARTBEAT
+    ]
     if not names:
         return None
     lease = get_key_of("Lease", f"{LEASE_NAMESPACE}/{names[-1]}")

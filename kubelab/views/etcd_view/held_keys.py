@@ -17,6 +17,7 @@ from kubelab.explain.records.holds import find_subject
 from kubelab.explain.sentences import to_upper
 from kubelab.explain.wording.decisions import describe_actor
 from kubelab.sim.interface.plurals import format_count, join_names
+from kubelab.sim.records.reason_names import Reason
 from kubelab.views.core.frames.account import MAX_WHY_LENGTH, Account
 from kubelab.views.core.inspection.etcd_journal import REGISTRY, Entry
 from kubelab.views.etcd_view.names import name_key
@@ -81,7 +82,7 @@ def explain_held_key(
 
 def _explain_problem(problem: Problem, start: str, keeper: str) -> str:
     cause = f"{to_upper(problem.root.text)}." if problem.cause else ""
-    if problem.reason == "retry" and problem.brief != problem.text:
+    if problem.reason == Reason.RETRY and problem.brief != problem.text:
         # Only the brief form quotes the error.
         cause = f"{to_upper(problem.brief)}."
     why = join_sentences(start, keeper, cause, problem.remedy)
@@ -92,7 +93,7 @@ def _explain_problem(problem: Problem, start: str, keeper: str) -> str:
 
 
 def _describe_finished_user(problems: Problems, problem: Problem) -> str:
-    user = problem.hold.on if problem.hold and problem.reason == "in use" else None
+    user = problem.hold.on if problem.hold and problem.reason == Reason.IN_USE else None
     pod = find_subject(problems.stored.moment, user) if user and user.kind == "Pod" else None
     is_finished = pod is not None and is_terminal(pod) and not is_deleted(pod)
     return "The pod has finished, but counts until it is deleted." if is_finished else ""

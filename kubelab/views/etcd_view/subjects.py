@@ -11,6 +11,7 @@ from kubelab.explain.chapters.chapter import ACTION, STATE, STEP
 from kubelab.explain.cut import Cut
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import WORKLOAD_KINDS
+from kubelab.sim.records.reason_names import Reason
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.inspection.etcd_journal import Entry, get_journal, is_visible
@@ -144,7 +145,7 @@ class Scene:
         if not is_default_scope(self.options) or self.options.get("owner"):
             return None
         wait = self.cursor.chapter.wait if self.cursor.chapter and self.no_write else None
-        is_awaited = wait and wait.hold and wait.hold.reason == "heartbeat"
+        is_awaited = wait and wait.hold and wait.hold.reason == Reason.HEARTBEAT
         # Until the story's first write, the node's silence is all there is to see. In a task,
         # finding it is the learner's job.
         is_quiet = not (self.story.keys or self.cluster.history.hides_causes)

@@ -21,6 +21,7 @@ from kubelab.explain.records.actions import is_action
 from kubelab.explain.records.holds import find_subject, name_subject
 from kubelab.explain.sentences import join_sentences, shorten_message, split_title, to_upper
 from kubelab.explain.story import Story, get_story
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.trace import Trace
 from kubelab.views.core.frames.account import Account
@@ -75,7 +76,9 @@ def describe_pod(cluster: ClusterLike, pod: str, event: int) -> Account:
     last = index_of(cluster, "pods", get_pod).find_last(pod, event)
     events = (last,) if last else ()
     if problem := problems.find(subject):
-        is_stale = problem.reason == "node lost" and get(stored, "status", "phase") == "Running"
+        is_stale = (
+            problem.reason == Reason.NODE_LOST and get(stored, "status", "phase") == "Running"
+        )
         text = f"pod {name} keeps its last reported phase, Running" if is_stale else ""
         ending = story.list_chapters(cluster)[-1].ending if event >= story.seen else None
         return _describe_problem(problem, text, ending)._replace(events=events)
@@ -90,7 +93,7 @@ def describe_pod(cluster: ClusterLike, pod: str, event: int) -> Account:
 def _describe_problem(problem: Problem, text: str, ending: Ending | None) -> Account:
     """Tell a pod's problem. If the story ends in the same one, add only its evidence."""
     details = []
-    if problem.reason == "pull failed":
+    if problem.reason == Reason.PULL_FAILED:
         text = f"{name_subject(problem.subject)} cannot start"
         details = [shorten_message(str(problem.values.get("message", "")))]
     title = to_upper(explain(problem, text))

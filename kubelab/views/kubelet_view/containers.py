@@ -8,6 +8,7 @@ from typing import TypedDict
 from kubelab.api import quantity
 from kubelab.api.objects import Obj, get
 from kubelab.node.kubelet.pod.container_actions import is_sidecar
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Hold
 from kubelab.sim.tree import EMPTY
 from kubelab.views.core.drawing.evidence import Fact, constant
@@ -58,7 +59,7 @@ def iter_containers(
 ) -> Iterator[Container]:
     """Yield each container. `earlier` is the same pod before the event `start`, if it existed."""
     old_specs = {spec["name"]: spec for _, spec in list_specs(earlier or EMPTY)}
-    pulling = [hold.values.get("container") for hold in holds if hold.reason == "pulling"]
+    pulling = [hold.values.get("container") for hold in holds if hold.reason == Reason.PULLING]
     for field, spec in list_specs(pod):
         name = spec["name"]
         row = life.containers.get(name) or build_container_row(name)

@@ -15,6 +15,7 @@ from kubelab.node.runtime import signals
 from kubelab.node.runtime.filesystem.refusals import Cause, get_request_key, is_limit
 from kubelab.node.runtime.process_table import HOOK, MAIN, PROCESSES_KEY, RecordedProcess
 from kubelab.sim.kernel import Event
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Hold
 from kubelab.views.core.drawing.evidence import Fact, cite
 from kubelab.views.kubelet_view.attempts import Attempt, Noted, Record, find_refusal
@@ -140,10 +141,10 @@ class InsideReader:
         """Say what kubelab does not know or simulate, if a container's failure may rest on that."""
         attempt = self.attempts.get(hold.values.get("container", ""))
         refusal = hold.values.get("refusal")
-        if attempt and hold.reason in ("probe fails", "failure threshold"):
+        if attempt and hold.reason in (Reason.PROBE_FAILS, Reason.FAILURE_THRESHOLD):
             spec = get_container(pod, attempt.name)
             refusal = _find_probe_refusal(attempt, spec, hold.values["probe"])
-        elif attempt and hold.reason == "crash back-off":
+        elif attempt and hold.reason == Reason.CRASH_BACK_OFF:
             refusal = attempt.refusal
         return (
             self.mask(refusals.describe_refusal(refusal)) if refusal and is_limit(refusal) else ""

@@ -12,6 +12,7 @@ from kubelab.api.clusterlike import SnapshotLike
 from kubelab.api.objects import Obj, get
 from kubelab.explain.records.holds import describe_hold, format_duration, get_reason, name_subject
 from kubelab.explain.sentences import to_upper
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Hold, Subject
 from kubelab.views.core.drawing.marks import GONE, NEW, REFUSED
 from kubelab.views.kubelet_view.containers import Container, iter_containers
@@ -20,8 +21,8 @@ from kubelab.views.kubelet_view.life import PodLifecycle
 from kubelab.views.kubelet_view.volumes import Volume, VolumeReader
 
 # The holds that the picture puts into words. A retry, too, means that something has failed.
-FAILURES = ("network", "attached elsewhere", "no runtime")
-WAITS = ("hook", "probe delay", "readiness gates", "grace period")
+FAILURES = (Reason.NETWORK, Reason.ATTACHED_ELSEWHERE, Reason.NO_RUNTIME)
+WAITS = (Reason.HOOK, Reason.PROBE_DELAY, Reason.READINESS_GATES, Reason.GRACE_PERIOD)
 PULLING, CANNOT_PULL, CACHED = "pulling…", "cannot pull", "pull not needed"
 
 
@@ -107,9 +108,9 @@ def _describe_pulls(
     pulls = {one["image"]: CACHED for one in containers if is_cached and one["inside"]["image"]}
     pulls |= {image.rpartition("/")[2]: "pulled" for image in life.pulled}
     for hold in holds:
-        if hold.reason == "pull failed" or (hold.reason == "pulling" and life.is_pulling):
+        if hold.reason == Reason.PULL_FAILED or (hold.reason == Reason.PULLING and life.is_pulling):
             name = hold.values["image"].rpartition("/")[2]
-            pulls[name] = PULLING if hold.reason == "pulling" else CANNOT_PULL
+            pulls[name] = PULLING if hold.reason == Reason.PULLING else CANNOT_PULL
     return pulls
 
 
@@ -141,7 +142,7 @@ def _write_note(
 
 
 def _describe_hold(hold: Hold, now_ns: int) -> str:
-    if hold.reason == "pull failed":
+    if hold.reason == Reason.PULL_FAILED:
         # The runtime wraps the registry's answer in several prefixes, which the details show.
         answer = str(hold.values["message"]).rpartition(": ")[2]
         hold = hold._replace(values=Obj({**hold.values, "message": answer}))

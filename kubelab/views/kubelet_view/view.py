@@ -25,13 +25,14 @@ from kubelab.explain.past import find_object
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import WORKLOAD_KINDS
 from kubelab.explain.readers.rejections import describe_no_fit_at
-from kubelab.explain.readers.transitions import NO_FIT, classify_unscheduled
+from kubelab.explain.readers.transitions import classify_unscheduled
 from kubelab.explain.records.holds import list_holds
 from kubelab.explain.records.outages import Outages
 from kubelab.explain.records.secrets import mask_secrets
 from kubelab.explain.sentences import shorten_error
 from kubelab.explain.story import Story, get_story, list_stories_since_change
 from kubelab.sim.kernel import Event
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Hold, Subject
 from kubelab.sim.trace import Trace
 from kubelab.sim.tree import EMPTY
@@ -281,7 +282,7 @@ def _describe_life(
         if get(obj, "spec", "schedulingGates"):
             data["obstacle"] = "A scheduling gate keeps it out of the scheduler's queue."
         elif obj and (reason := describe_no_fit_at(cluster, obj, cursor.event)):
-            if classify_unscheduled(obj) == NO_FIT:
+            if classify_unscheduled(obj) == Reason.UNSCHEDULABLE:
                 data["unschedulable"] = reason
             else:
                 data["obstacle"] = f"The scheduler reports: {shorten_error(reason)}."
@@ -340,7 +341,7 @@ def _select_on_one_node(events: Sequence[Event], cursor: Cursor) -> list[int]:
 def _suggest_fix(cluster: ClusterLike, holds: Sequence[Hold], store: SnapshotLike) -> str:
     """Suggest how the user can unblock a pod."""
     for hold in holds:
-        if hold.reason == "pull failed":
+        if hold.reason == Reason.PULL_FAILED:
             return "; check the image name"
         if hold.on and hold.on.kind in ("Secret", "ConfigMap", "PersistentVolumeClaim"):
             if not find_object(store, *hold.on):

@@ -11,6 +11,7 @@ from kubelab.explain.past import find_object
 from kubelab.node.kubelet.object_cache import hash_contents
 from kubelab.node.kubelet.pod import env
 from kubelab.node.kubelet.volume.contents import get_used_volumes, get_volume_type, get_volumes
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Hold, Subject
 from kubelab.views.core.drawing.marks import CHANGED
 from kubelab.views.kubelet_view.containers import list_specs
@@ -97,7 +98,7 @@ class VolumeReader:
         }
         paths = list(dict.fromkeys(one["mountPath"] for one in mounts.values()))
         copy = life.volume_copies.get(title)
-        is_past_mounts = any(hold.reason in ("devices", "sandbox") for hold in self.holds)
+        is_past_mounts = any(hold.reason in (Reason.DEVICES, Reason.SANDBOX) for hold in self.holds)
         if "stopping" in life.done or life.station == "gone":
             state, text = "absent", "unmounted"
         elif volume not in get_used_volumes(self.pod):
@@ -121,7 +122,7 @@ class VolumeReader:
         life, title = self.life, f"{source.kind} {source.key.partition('/')[2]}"
         copies = [life.started_with.get((name, "container"), {}).get(title) for name in users]
         rows = [life.containers[name] for name in users if name in life.containers]
-        if any(hold.on == source for hold in self.holds if hold.reason == "cannot start"):
+        if any(hold.on == source for hold in self.holds if hold.reason == Reason.CANNOT_START):
             state, text = "failed", "cannot be read"
         elif any(row["created"] is not None for row in rows):
             state, text = "absent" if "stopping" in life.done else "ready", "as variables"

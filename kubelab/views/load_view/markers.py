@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from kubelab.api.client.reasons import IDLE
 from kubelab.sim.kernel import SECOND, Event
+from kubelab.sim.records.reason_names import DecisionReason
 from kubelab.sim.records.reasons import DECISION_KEY, Decision, get_reason
 from kubelab.views.core.drawing.palette import get_actor
 
@@ -28,17 +29,24 @@ INTERVENTIONS = {
 # The components whose names end with the name of their node.
 NODE_ROLES = ("kernel", "runtime", "kubelet", "kube-proxy", "kube-network-policies")
 # The texts for the decisions that change the number of a workload's pods, longest first.
-SCALING_TEXTS = {
-    "scale-replica-set": ("{workload}: {before} → {after}", "{before} → {after}"),
-    "scale-several": ("scale {workload}", "scale"),
-    "create-stateful-pod": ("+ {pod}",),
-    "delete-surplus-stateful-pod": ("− {pod}",),
+SCALING_TEXTS: dict[str, tuple[str, ...]] = {
+    DecisionReason.SCALE_REPLICA_SET: ("{workload}: {before} → {after}", "{before} → {after}"),
+    DecisionReason.SCALE_SEVERAL: ("scale {workload}", "scale"),
+    DecisionReason.CREATE_STATEFUL_POD: ("+ {pod}",),
+    DecisionReason.DELETE_SURPLUS_STATEFUL_POD: ("− {pod}",),
 }
-REASON_MARKERS = {
+REASON_MARKERS: dict[str, str] = {
     **dict.fromkeys(SCALING_TEXTS, "scale"),
-    **dict.fromkeys(("autoscale", "autoscale-down", "autoscale-stabilized"), "HPA"),
-    "create-replica-set": "rollout",
-    "mark-node-unknown": "NotReady",
+    **dict.fromkeys(
+        (
+            DecisionReason.AUTOSCALE,
+            DecisionReason.AUTOSCALE_DOWN,
+            DecisionReason.AUTOSCALE_STABILIZED,
+        ),
+        "HPA",
+    ),
+    DecisionReason.CREATE_REPLICA_SET: "rollout",
+    DecisionReason.MARK_NODE_UNKNOWN: "NotReady",
 }
 
 

@@ -10,6 +10,7 @@ from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import get, key_of
 from kubelab.explain.past import find_object
 from kubelab.sim.kernel import Event
+from kubelab.sim.records.reason_names import DecisionReason
 from kubelab.sim.records.reasons import get_reason
 from kubelab.views.core.arguments import find_similar_pods
 from kubelab.views.core.cursor import Cursor
@@ -44,7 +45,7 @@ def select_stops(cluster: ClusterLike, by: str, options: dict[str, Any]) -> Call
 
     def is_stop(event: Event, state: _FilterState) -> bool:
         if event.target.startswith("scheduler") and "/" not in event.target:
-            if event.verb in ATTEMPTS or get_reason(event.detail) == "lead":
+            if event.verb in ATTEMPTS or get_reason(event.detail) == DecisionReason.LEAD:
                 state.leader = event.target
         pod = get_event_pod(event) if event.target == state.leader else ""
         if not pod or pod != (options.get("pod") or pod):

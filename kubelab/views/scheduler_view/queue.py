@@ -25,6 +25,7 @@ from kubelab.explain.sentences import to_lower
 from kubelab.explain.story import get_story
 from kubelab.explain.wording.titles import describe_reason
 from kubelab.sim.kernel import Event
+from kubelab.sim.records.reason_names import DecisionReason
 from kubelab.sim.records.reasons import get_reason
 from kubelab.views.core.arguments import format_missing_pod
 from kubelab.views.scheduler_view.record import find_attempt
@@ -140,7 +141,7 @@ def find_obstacle(cluster: ClusterLike, event: int, pod: Obj) -> str:
     for part in schedulers:
         if part.name in running and outages.can_write(part.name):
             last = index.find_last(part.name, event) if part.elects else None
-            if not last or get_reason(cluster.trace[last - 1].detail) == "lead":
+            if not last or get_reason(cluster.trace[last - 1].detail) == DecisionReason.LEAD:
                 return ""
     return "The pod stays Pending until a working scheduler acquires the leader Lease."
 
@@ -149,7 +150,10 @@ def _get_term_topic(event: Event) -> str:
     """Return the name of a scheduler that starts, or that gains or loses the leadership."""
     if not event.target.startswith("scheduler"):
         return ""
-    is_change = event.verb == "start" or get_reason(event.detail) in ("lead", "stop-leading")
+    is_change = event.verb == "start" or get_reason(event.detail) in (
+        DecisionReason.LEAD,
+        DecisionReason.STOP_LEADING,
+    )
     return event.target if is_change else ""
 
 

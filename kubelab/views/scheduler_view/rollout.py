@@ -22,6 +22,7 @@ from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.control_plane.scheduler.whatif.decide import preview_pod
 from kubelab.explain.health.inference import is_ready
 from kubelab.sim.kernel import format_timestamp
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 from kubelab.views.core.controls.pod_edits import find_workload, format_kubectl, format_patch
 from kubelab.views.scheduler_view.record import build_full_detail
@@ -75,7 +76,7 @@ def find_stall(cluster: ClusterLike, event: int, moment: SnapshotLike, pod: Obj)
     owner = get(controller_of(pod), "name")
     new_set = Subject("ReplicaSet", f"{namespace_of(pod)}/{owner}")
     for hold in cluster.world.holds.list_open(event):
-        if hold.reason == "maxUnavailable" and hold.on == new_set:
+        if hold.reason == Reason.MAX_UNAVAILABLE and hold.on == new_set:
             pods = list_workload_pods(moment, pod)
             others = [one for one in pods if get_owner(one) != get_owner(pod)]
             # A replica that is still starting will let the controller remove another old pod.

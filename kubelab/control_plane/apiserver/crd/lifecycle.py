@@ -34,6 +34,7 @@ from kubelab.control_plane.apiserver.crd import discovery
 from kubelab.control_plane.apiserver.crd.discovery import DEFINITIONS
 from kubelab.control_plane.apiserver.storage.watch_cache import WatchCache
 from kubelab.sim.kernel import Component, format_timestamp
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 SERVICES = "/registry/apiregistration.k8s.io/apiservices/"
@@ -281,7 +282,9 @@ class CRDMixin(Component):
         left = self.caches[prefix].list_objects()
         subject = Subject(DEFINITION.kind, name_of(definition))
         if left:
-            self.hold(subject, "custom resources", on=Subject(left[0]["kind"], key_of(left[0])))
+            self.hold(
+                subject, Reason.CUSTOM_RESOURCES, on=Subject(left[0]["kind"], key_of(left[0]))
+            )
         else:
             self._remove_finalizer(
                 definition, "InstanceDeletionCompleted", "removed all instances", now

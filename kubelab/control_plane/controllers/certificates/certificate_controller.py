@@ -19,6 +19,7 @@ from kubelab.api.objects import NOTHING, Obj, freeze, get, key_of, name_of, with
 from kubelab.control_plane.controllers.certificates import signer
 from kubelab.control_plane.controllers.util import conditions
 from kubelab.sim.kernel import SECOND, parse_timestamp
+from kubelab.sim.records.reason_names import DecisionReason
 
 REQUEST = "certificates.k8s.io/v1/CertificateSigningRequest"
 KUBELET_CLIENT = "kubernetes.io/kube-apiserver-client-kubelet"
@@ -157,7 +158,7 @@ class CertificateCleaner(Controller):
         old = [request for request in self.requests if self._is_expired(request)]
         self.note(desired=0, current=len(old), act="—")
         if old:
-            self.decide("delete-certificate-requests", count=len(old))
+            self.decide(DecisionReason.DELETE_CERTIFICATE_REQUESTS, count=len(old))
         for request in old:
             self.delete(REQUEST, "", name_of(request))
 

@@ -23,6 +23,7 @@ from kubelab.api.rest import Response
 from kubelab.control_plane.controllers.job.completion import is_finished
 from kubelab.control_plane.controllers.util.pods import is_terminating, new_controller_ref
 from kubelab.sim.kernel import SECOND, UNIX, format_timestamp, parse_timestamp, to_datetime
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 from kubelab.sim.records.reasons import Subject
 
 SCHEDULED_AT = "batch.kubernetes.io/cronjob-scheduled-timestamp"
@@ -91,7 +92,7 @@ class CronJobController(Controller):
             self.report_status(with_(owner, ("status",), status))
             return
         if owner["spec"].get("suspend"):
-            self.hold("suspended")
+            self.hold(Reason.SUSPENDED)
         if is_terminating(owner) or owner["spec"].get("suspend"):
             self.note(act="—", suspended=bool(owner["spec"].get("suspend")))
             return
@@ -125,7 +126,9 @@ class CronJobController(Controller):
             self.note(next=format_timestamp(to_ns(next_time)))
             self.enqueue_after(key, wait, background=True)
             text = get(self.crons.get(key), "spec", "schedule")
-            self.hold("schedule", wait, subject=Subject("CronJob", key), key=key, schedule=text)
+            self.hold(
+                Reason.SCHEDULE, wait, subject=Subject("CronJob", key), key=key, schedule=text
+            )
 
     def _calculate_status(self, owner: Obj, jobs: list[Obj]) -> Obj:
         """Return the status with finished Jobs removed and the last successful time updated."""
@@ -181,7 +184,7 @@ class CronJobController(Controller):
         policy = owner["spec"].get("concurrencyPolicy", "Allow")
         if active and policy == "Forbid":
             running = Subject("Job", f"{namespace_of(owner)}/{active[0]['name']}")
-            self.hold("Forbid", on=running)
+            self.hold(Reason.FORBID, on=running)
             self.decide("skip-job")
             self.recorder.event(owner, "Normal", "JobAlreadyActive", FORBID_TEXT)
             return
@@ -190,7 +193,7 @@ class CronJobController(Controller):
             for ref in active:
                 body = {"propagationPolicy": "Background"}
                 namespace, name = namespace_of(owner), ref["name"]
-                decision = self.build_decision("replace-job", job=name)
+                decision = self.build_decision(DecisionReason.REPLACE_JOB, job=name)
                 self.delete(
                     "batch/v1/Job",
                     namespace,
@@ -222,9 +225,9 @@ class CronJobController(Controller):
         }
         self.note(due=format_timestamp(to_ns(due)))
         if active and policy != "Replace":
-            self.decide("overlap-job", job=name, count=len(active))
+            self.decide(DecisionReason.OVERLAP_JOB, job=name, count=len(active))
         else:
-            self.decide("start-job", job=name, schedule=owner["spec"]["schedule"])
+            self.decide(DecisionReason.START_JOB, job=name, schedule=owner["spec"]["schedule"])
         self.create(freeze(manifest), "on_job_created", format_timestamp(to_ns(due)))
 
     def on_job_created(self, response: Response, due: str) -> bool:
@@ -274,7 +277,9 @@ class CronJobController(Controller):
         for job, field, keep in surplus:
             body = {"propagationPolicy": "Background"}
             namespace, name = namespace_of(job), name_of(job)
-            decision = self.build_decision("delete-old-job", job=name, field=field, limit=keep)
+            decision = self.build_decision(
+                DecisionReason.DELETE_OLD_JOB, job=name, field=field, limit=keep
+            )
             self.delete(
                 "batch/v1/Job",
                 namespace,

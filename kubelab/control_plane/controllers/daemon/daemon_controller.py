@@ -62,6 +62,7 @@ from kubelab.control_plane.controllers.util.pods import (
 )
 from kubelab.control_plane.controllers.util.template_hash import compute_template_hash
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 
 BURST_REPLICAS = 250
 BACKOFF_SECONDS, BACKOFF_LIMIT_SECONDS = 1, 15 * 60
@@ -152,14 +153,14 @@ class DaemonSetController(PodOwners, PodBatches):
         spots = self._group_pods_by_node(owner)
         desired = sum(spot.verdict.run for spot in spots)
         plan = self._plan_node_changes(owner, spots, revision_hash)
-        why_delete = "delete-daemon-pods"
+        why_delete: str = DecisionReason.DELETE_DAEMON_PODS
         if any(map(is_terminal, plan.delete)):
             why_delete = "delete-terminated-daemon-pods"
             self.note(over=True)
         if not plan.create and not plan.delete:
             plan = self._plan_rolling_update(owner, spots, revision_hash, desired)
             if plan.delete:
-                why_delete = "delete-old-daemon-pods"
+                why_delete = DecisionReason.DELETE_OLD_DAEMON_PODS
                 self.note(updates=True)
             live = [f"{name_of(owner)}-{labels_of(pod).get(HASH)}" for pod in owned]
             controller_history.truncate_history(self, owner, revisions, [*live, name_of(current)])
@@ -168,7 +169,7 @@ class DaemonSetController(PodOwners, PodBatches):
         if plan.create and plan.delete:
             self.decide("move-daemon-pods", new=len(plan.create), old=len(plan.delete))
         elif plan.create:
-            self.decide("create-daemon-pods", count=len(plan.create))
+            self.decide(DecisionReason.CREATE_DAEMON_PODS, count=len(plan.create))
         elif plan.delete:
             self.decide(why_delete, count=len(plan.delete))
         create = [
@@ -281,7 +282,7 @@ class DaemonSetController(PodOwners, PodBatches):
             # Requeue after the full backoff, regardless of how much of it has elapsed.
             self.enqueue_after(self.key, backoff)
             node, until_ns = get_target_node_name(pod), max(due, self.queue.delayed[self.key][0])
-            self.hold("failed daemon", until_ns=until_ns, slot=spot, node=node)
+            self.hold(Reason.FAILED_DAEMON, until_ns=until_ns, slot=spot, node=node)
             self.note(backs_off=True)
             return
         if now - due > 2 * BACKOFF_LIMIT_SECONDS * SECOND:
@@ -322,7 +323,7 @@ class DaemonSetController(PodOwners, PodBatches):
         if is_outdated and not plan.delete:
             on = next((subject_of(pod) for pod in pods if not is_ready(pod)), None)
             least = max(desired - limit, 0)
-            self.hold("maxUnavailable", on=on, least=least, surge=0, unavailable=limit)
+            self.hold(Reason.MAX_UNAVAILABLE, on=on, least=least, surge=0, unavailable=limit)
         return plan
 
     def _is_available(self, owner: Obj, pod: Obj) -> bool:
@@ -332,7 +333,7 @@ class DaemonSetController(PodOwners, PodBatches):
             # Requeue after the full minReadySeconds, regardless of how much of it has elapsed.
             self.enqueue_after(self.key, wait)
             until_ns = self.queue.delayed[self.key][0]
-            self.hold("minReadySeconds", until_ns=until_ns, seconds=wait)
+            self.hold(Reason.MIN_READY_SECONDS, until_ns=until_ns, seconds=wait)
         return remaining_ns == 0
 
     def _build_pod(self, owner: Obj, node: str, revision_hash: str) -> Obj:

@@ -55,6 +55,7 @@ from kubelab.control_plane.controllers.util.pods import (
     new_controller_ref,
 )
 from kubelab.control_plane.controllers.util.template_hash import compute_template_hash
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 
 ANNOTATIONS_TO_SKIP = (
     "kubectl.kubernetes.io/last-applied-configuration",
@@ -148,7 +149,7 @@ class DeploymentController(Controller):
             if deployment["spec"].get("paused"):
                 self.note(paused=True)
                 if new is None or rolling.filter_active(old):
-                    self.hold("paused")
+                    self.hold(Reason.PAUSED)
                 self._cleanup_deployment(deployment, old)
             self._write_status(deployment, self._calculate_status(deployment, sets, new))
         elif rolling.is_rolling(deployment):
@@ -254,7 +255,7 @@ class DeploymentController(Controller):
             surge, unavailable = rolling.resolve_fenceposts(deployment)
             least = rolling.get_desired_replicas(deployment) - unavailable
             self.hold(
-                "maxUnavailable",
+                Reason.MAX_UNAVAILABLE,
                 on=subject_of(new),
                 least=least,
                 surge=surge,
@@ -272,7 +273,7 @@ class DeploymentController(Controller):
         old_pods = (pod for item in old for pod in self.pods.get_by_index("owner", uid_of(item)))
         running = next((pod for pod in old_pods if not is_terminal(pod)), None)
         if running and not steps:
-            self.hold("Recreate", on=subject_of(running))
+            self.hold(Reason.RECREATE, on=subject_of(running))
         if not steps and not running:
             if new is None:
                 self._create_replica_set(deployment, old)
@@ -304,7 +305,7 @@ class DeploymentController(Controller):
             condition = progress.get_progressing_condition(deployment)
             if condition and condition["reason"] not in (progress.COMPLETE, progress.PAUSED):
                 limit = progress.get_deadline_seconds(deployment)
-                self.hold("progress deadline", seconds, seconds=limit)
+                self.hold(Reason.PROGRESS_DEADLINE, seconds, seconds=limit)
 
     def _scale(self, deployment: Obj, old: list[Obj], new: Obj | None) -> None:
         """Resize the ReplicaSets without advancing the rollout, after scaling or while paused."""
@@ -354,9 +355,9 @@ class DeploymentController(Controller):
         replica_set = self._with_new_annotations(deployment, freeze(body), revision, exists=False)
         self.note(new=name_of(replica_set))
         if revision > get_revision(deployment):
-            self.decide("create-replica-set", name=name_of(replica_set), size=size)
+            self.decide(DecisionReason.CREATE_REPLICA_SET, name=name_of(replica_set), size=size)
         else:
-            self.decide("replace-replica-set", name=name_of(replica_set), size=size)
+            self.decide(DecisionReason.REPLACE_REPLICA_SET, name=name_of(replica_set), size=size)
         self.create(
             replica_set, "on_replica_set_created", name_of(replica_set), size, str(revision)
         )
@@ -411,7 +412,8 @@ class DeploymentController(Controller):
             self.update(changed, "on_replica_set_scaled", step)
         if len(steps) > 1:
             self.decide(
-                "scale-several", steps=", ".join(f"{s.name} {s.before} → {s.after}" for s in steps)
+                DecisionReason.SCALE_SEVERAL,
+                steps=", ".join(f"{s.name} {s.before} → {s.after}" for s in steps),
             )
 
     @staticmethod
@@ -420,7 +422,7 @@ class DeploymentController(Controller):
     ) -> tuple[str, dict[str, int]]:
         """Return the reason for a step, and the limits of the rolling update that shape it."""
         if rolling.is_scaling(deployment, sets):
-            return "scale-replica-set", {}
+            return DecisionReason.SCALE_REPLICA_SET, {}
         others = any(
             rolling.get_desired_replicas(item) for item in sets if name_of(item) != step.name
         )
@@ -428,12 +430,12 @@ class DeploymentController(Controller):
         # Without a surge, the old ReplicaSet shrinks while the new one is still empty.
         makes_room = not step.up and step.after < desired
         if makes_room and not rolling.is_rolling(deployment):
-            return "scale-down-to-recreate", {"recreates": True}
+            return DecisionReason.SCALE_DOWN_TO_RECREATE, {"recreates": True}
         if not (others or makes_room) or not rolling.is_rolling(deployment):
-            return "scale-replica-set", {}
+            return DecisionReason.SCALE_REPLICA_SET, {}
         surge, unavailable = rolling.resolve_fenceposts(deployment)
         if step.up:
-            return "scale-up-by-surge", {"surge": True, "most": desired + surge}
+            return DecisionReason.SCALE_UP_BY_SURGE, {"surge": True, "most": desired + surge}
         ready = sum(get(item, "status", "availableReplicas", default=0) for item in sets)
         least = desired - unavailable
         limits = {
@@ -442,7 +444,12 @@ class DeploymentController(Controller):
             "least": least,
             "unavailable": ready <= least,
         }
-        return "scale-down-unavailable" if ready <= least else "scale-down-old", limits
+        return (
+            DecisionReason.SCALE_DOWN_UNAVAILABLE
+            if ready <= least
+            else DecisionReason.SCALE_DOWN_OLD,
+            limits,
+        )
 
     def on_replica_set_scaled(self, response: Response, step: ScaleStep) -> None:
         """Record an Event after a ReplicaSet has been scaled."""

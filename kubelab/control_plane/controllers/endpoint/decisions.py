@@ -9,6 +9,7 @@ from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import Obj, get, labels_of, namespace_of
 from kubelab.control_plane.controllers.endpoint.service_pods import decide_endpoints
 from kubelab.control_plane.controllers.util.pods import is_terminating
+from kubelab.sim.records.reason_names import DecisionReason
 
 
 def decide_slice_update(
@@ -23,7 +24,9 @@ def decide_slice_update(
     if joined and not left:
         controller.decide_also("add-ready-endpoints", pods=joined, selector=selector)
     elif joined and reasons == {"remove-unselected-endpoints"}:
-        controller.decide_also("replace-endpoints", pods=joined, old=left, selector=selector)
+        controller.decide_also(
+            DecisionReason.REPLACE_ENDPOINTS, pods=joined, old=left, selector=selector
+        )
     elif not joined and len(reasons) == 1:
         controller.decide_also(min(reasons), pods=left, selector=selector)
     else:

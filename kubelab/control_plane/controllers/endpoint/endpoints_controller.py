@@ -39,6 +39,7 @@ from kubelab.control_plane.controllers.endpoint.service_pods import (
     resolve_pod_ports,
 )
 from kubelab.control_plane.controllers.util.pods import is_terminating
+from kubelab.sim.records.reason_names import DecisionReason
 
 MANAGED_BY = "endpoints.kubernetes.io/managed-by"
 MANAGER = "endpoint-controller"
@@ -73,7 +74,7 @@ class EndpointsController(PodFollower):
         if service is None:
             if existing is not None:
                 self.note(desired=0, current=1)
-                self.decide("delete-endpoints")
+                self.decide(DecisionReason.DELETE_ENDPOINTS)
                 self.delete("v1/Endpoints", namespace_of(existing), name_of(existing))
             return
         if not service["spec"].get("selector"):

@@ -46,6 +46,7 @@ from kubelab.control_plane.controllers.endpoint.service_pods import (
     resolve_pod_ports,
 )
 from kubelab.control_plane.controllers.util.pods import is_terminating, new_controller_ref
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 from kubelab.sim.records.reasons import Subject
 
 MANAGER = "endpointslice-controller.k8s.io"
@@ -120,7 +121,7 @@ class EndpointSliceController(PodFollower):
 
     def _hold_if_unmatched(self, key: str) -> None:
         """Record whether a selector matches any pod. A pod without an address causes no sync."""
-        subject, reason = Subject("Service", key), "no matching pods"
+        subject, reason = Subject("Service", key), Reason.NO_MATCHING_PODS
         is_alias = get(self.services.get(key), "spec", "type") == "ExternalName"
         if self.matcher.matches_no_pod(key) and not is_alias:
             text = ",".join(
@@ -194,7 +195,7 @@ class EndpointSliceController(PodFollower):
             self._apply_plan(service, plan, trigger_timestamp, family_slices)
         for item in slices:
             if item.get("addressType") not in desired:
-                self.decide_also("delete-endpoints")
+                self.decide_also(DecisionReason.DELETE_ENDPOINTS)
                 self.delete("discovery.k8s.io/v1/EndpointSlice", namespace_of(item), name_of(item))
 
     @staticmethod
@@ -285,7 +286,7 @@ class EndpointSliceController(PodFollower):
                 self._build_slice(service, plan.family, ports, rows, trigger_timestamp, None)
             )
         for item in plan.deletes:
-            self.decide_also("delete-endpoints")
+            self.decide_also(DecisionReason.DELETE_ENDPOINTS)
             self.delete("discovery.k8s.io/v1/EndpointSlice", namespace_of(item), name_of(item))
 
     def _pod_to_endpoint(self, service: Obj, pod: Obj, family: str) -> Obj | None:

@@ -31,6 +31,7 @@ from kubelab.control_plane.controllers.endpoint.endpointslice_controller import 
 )
 from kubelab.control_plane.controllers.endpoint.service_pods import TRIGGER
 from kubelab.control_plane.controllers.util.pods import is_terminating, new_controller_ref
+from kubelab.sim.records.reason_names import DecisionReason
 
 MANAGER = "endpointslicemirroring-controller.k8s.io"
 MAX_ENDPOINTS_PER_SUBSET = 1000
@@ -102,7 +103,7 @@ class EndpointSliceMirroringController(Controller):
             same = next((item for item in family if item["ports"] == new["ports"]), None)
             old = same if same is not None else next(iter(family), None)
             if old is None:
-                self.decide_also("mirror-endpoints", verb="create")
+                self.decide_also(DecisionReason.MIRROR_ENDPOINTS, verb="create")
                 self.create(new)
                 continue
             existing.remove(old)
@@ -112,10 +113,10 @@ class EndpointSliceMirroringController(Controller):
                 metadata["annotations"] = annotations_of(new)
             changed = freeze({**new, "metadata": metadata})
             if changed != old:
-                self.decide_also("mirror-endpoints", verb="update")
+                self.decide_also(DecisionReason.MIRROR_ENDPOINTS, verb="update")
                 self.update(changed)
         for item in existing:
-            self.decide_also("mirror-endpoints", verb="delete")
+            self.decide_also(DecisionReason.MIRROR_ENDPOINTS, verb="delete")
             self.delete("discovery.k8s.io/v1/EndpointSlice", namespace_of(item), name_of(item))
         self.note(desired=len(desired), current=len(existing))
 

@@ -28,6 +28,7 @@ from kubelab.api.objects import (
     uid_of,
 )
 from kubelab.control_plane.controllers.util.pods import is_terminal, is_terminating
+from kubelab.sim.records.reason_names import DecisionReason
 
 TRIGGER = "endpoints.kubernetes.io/last-change-trigger-time"
 HEADLESS = "service.kubernetes.io/headless"
@@ -328,4 +329,8 @@ def decide_endpoints(controller: Controller, verb: str) -> None:
     if verb == "update":
         controller.decide_also("update-endpoint-states" if is_same else "update-endpoints")
     else:
-        controller.decide_also("create-endpoints" if noted["desired"] else "create-empty-endpoints")
+        controller.decide_also(
+            DecisionReason.CREATE_ENDPOINTS
+            if noted["desired"]
+            else DecisionReason.CREATE_EMPTY_ENDPOINTS
+        )

@@ -81,6 +81,7 @@ from kubelab.control_plane.controllers.util.pods import (
     is_active,
     is_terminating,
 )
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 
 BATCH_SECONDS = 1
 SUSPENDED = ("JobSuspended", "Job suspended")
@@ -178,7 +179,7 @@ class JobController(PodBatches):
         if seconds is not None:
             self.enqueue_after(key, seconds)
             limit = job["spec"]["activeDeadlineSeconds"]
-            self.hold("job deadline", seconds, seconds=limit)
+            self.hold(Reason.JOB_DEADLINE, seconds, seconds=limit)
         self.note(
             desired=get_desired_pods(job, tally),
             current=len(tally.active),
@@ -194,16 +195,17 @@ class JobController(PodBatches):
         elif job["spec"].get("suspend"):
             delete = list(tally.active)
             self.note(desired=0)
-            self.hold("suspended")
+            self.hold(Reason.SUSPENDED)
         elif not is_terminating(job):
             delete = get_active_pods_for_removal(job, tally, self.process.now)[:BURST]
             create = self._pods_to_create(job, tally) if not delete else []
             create = create[: self.reserve_creations(len(create))]
         if create:
-            self.decide("create-job-pods", count=len(create))
+            self.decide(DecisionReason.CREATE_JOB_PODS, count=len(create))
         elif delete:
             self.decide(
-                "delete-pods-of-ending-job" if ending else "delete-job-pods", count=len(delete)
+                "delete-pods-of-ending-job" if ending else DecisionReason.DELETE_JOB_PODS,
+                count=len(delete),
             )
         self.sync_states[key] = SyncState(job, tally, ending, tuple(delete))
         self.start(job, create, delete)
@@ -232,7 +234,7 @@ class JobController(PodBatches):
         if wait:
             self.decide("back-off-job", seconds=round(wait))
             self.enqueue_after(self.key, max(wait, BATCH_SECONDS))
-            self.hold("job back-off", max(wait, BATCH_SECONDS), failed=failures)
+            self.hold(Reason.JOB_BACK_OFF, max(wait, BATCH_SECONDS), failed=failures)
             return []
         if not is_indexed(job):
             return [build_job_pod(job)] * min(count, BURST)
@@ -413,9 +415,13 @@ class JobController(PodBatches):
             done = status.get("succeeded", 0)
             self.note(why=ending.message, succeeded=done)
             if ending.success:
-                self.decide("complete-job" if done else "complete-empty-job")
+                self.decide(
+                    DecisionReason.COMPLETE_JOB if done else DecisionReason.COMPLETE_EMPTY_JOB
+                )
             else:
-                self.decide("fail-job", rule=describe_failure(state.job["spec"], ending))
+                self.decide(
+                    DecisionReason.FAIL_JOB, rule=describe_failure(state.job["spec"], ending)
+                )
         elif not flushed:
             return
         else:
@@ -424,7 +430,7 @@ class JobController(PodBatches):
             with_(state.job, ("status",), _omit_empty_fields(status)),
             "on_final_status_written",
             ending,
-            decision=None if ending else self.build_decision("report-status"),
+            decision=None if ending else self.build_decision(DecisionReason.REPORT_STATUS),
         )
 
     def on_final_status_written(self, response: Response, ending: JobOutcome | None) -> None:

@@ -46,6 +46,7 @@ from kubelab.control_plane.controllers.nodelifecycle.condition_taints import (
 )
 from kubelab.control_plane.controllers.util import conditions
 from kubelab.sim.kernel import SECOND, RoutineTimer, round_up_to_tick
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 from kubelab.sim.records.reasons import Subject
 
 MONITOR_PERIOD_SECONDS = 5
@@ -153,7 +154,7 @@ class NodeLifecycleController(Controller):
             self._hold_if_silent(name)
             self.process.release(subject_of(new), "taint")
             if name in self.no_execute_keys and name not in self.unready:
-                self._hold_taint(name, "untaint", self._get_next_check_ns())
+                self._hold_taint(name, Reason.UNTAINT, self._get_next_check_ns())
         if get_desired_taints(new, self.no_execute_keys.get(name, ""), "") != list(
             get_node_taints(new)
         ):
@@ -182,7 +183,7 @@ class NodeLifecycleController(Controller):
             last_check_ns = due_ns - MONITOR_PERIOD_SECONDS * SECOND
             process.hold(
                 Subject("Node", name),
-                "heartbeat",
+                Reason.HEARTBEAT,
                 until_ns=round_up_to_tick(last_check_ns, MONITOR_PERIOD_SECONDS, deadline_ns),
                 controller=self.name,
                 seconds=self.grace,
@@ -315,7 +316,7 @@ class NodeLifecycleController(Controller):
         grace = STARTUP_GRACE_SECONDS if new else self.grace
         return self.process.now - self.seen[name_of(node)] >= grace * SECOND
 
-    def _set_unknown(self, node: Obj, reason: str = "mark-node-unknown") -> bool:
+    def _set_unknown(self, node: Obj, reason: str = DecisionReason.MARK_NODE_UNKNOWN) -> bool:
         """Set a node's conditions to Unknown, or return False if they already are."""
         now = self.process.timestamp
         node_conditions = list(conditions.get_conditions(node))
@@ -396,7 +397,7 @@ class NodeLifecycleController(Controller):
             late = self.nodes.get(name)
             key = get_no_execute_key(late) if late is not None and not gone else ""
             if gone and name in self.unready and late is not None and get_no_execute_key(late):
-                self._hold_taint(name, "all nodes down")
+                self._hold_taint(name, Reason.ALL_NODES_DOWN)
             if late is None or key == self.no_execute_keys.get(name, ""):
                 continue
             if key and name not in self.no_execute_keys:
@@ -406,7 +407,7 @@ class NodeLifecycleController(Controller):
                 if rate and wait > 0:
                     self.enqueue_after(NO_EXECUTE_KEY, wait / SECOND)
                 if not rate or wait > 0:
-                    reason = "eviction rate" if rate else "zone down"
+                    reason = Reason.EVICTION_RATE if rate else Reason.ZONE_DOWN
                     self._hold_taint(name, reason, self.process.now + wait if rate else 0)
                     continue
                 self.next_eviction[zone] = self.process.now + round(SECOND / rate)
@@ -434,9 +435,13 @@ class NodeLifecycleController(Controller):
         if "added" in changes:
             name = changed[0].partition("/")[2].partition(":")[0]
             why = TAINT_REASONS.get(name, "the node's status changed")
-            self.decide("add-taints", taints=words, taint=noun, why=why)
+            self.decide(DecisionReason.ADD_TAINTS, taints=words, taint=noun, why=why)
         else:
-            self.decide("remove-taints" if changed else "reorder-taints", taints=words, taint=noun)
+            self.decide(
+                DecisionReason.REMOVE_TAINTS if changed else "reorder-taints",
+                taints=words,
+                taint=noun,
+            )
         patch = {
             "metadata": {"resourceVersion": node["metadata"]["resourceVersion"]},
             "spec": {"taints": Arr(after) or None},

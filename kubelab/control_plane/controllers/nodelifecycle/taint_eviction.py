@@ -26,6 +26,7 @@ from kubelab.api.rest import Response
 from kubelab.control_plane.controllers.nodelifecycle.condition_taints import get_node_taints
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.sim.kernel import SECOND, parse_timestamp
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 from kubelab.sim.records.reasons import Subject
 
 REASON = "TaintManagerEviction"
@@ -115,7 +116,7 @@ class TaintEvictionController(Controller):
             taints = [taint["key"] for taint in self.tainted.get(node, ())]
             on = Subject("Node", node)
             self.hold(
-                "toleration",
+                Reason.TOLERATION,
                 until_ns=plan.due_ns,
                 on=on,
                 taints=taints,
@@ -131,7 +132,7 @@ class TaintEvictionController(Controller):
             return
         if self.nodes.get(index_by_node(pod)) is None:
             if plan is not None and not plan.done and self.process.now >= plan.due_ns:
-                self._evict_pod(pod, "evict-pod-without-node")
+                self._evict_pod(pod, DecisionReason.EVICT_POD_WITHOUT_NODE)
             return
         taints = self.tainted.get(index_by_node(pod), [])
         toleration_seconds = get_min_toleration_seconds(taints, pod)
@@ -161,7 +162,10 @@ class TaintEvictionController(Controller):
         if plan is not None and now < plan.due_ns:
             self._cancel_eviction(key, "cancel-eviction-replaced")
         self._evict_pod(
-            pod, "evict-after-toleration" if toleration_seconds else "evict-intolerant-pod"
+            pod,
+            DecisionReason.EVICT_AFTER_TOLERATION
+            if toleration_seconds
+            else DecisionReason.EVICT_INTOLERANT_POD,
         )
 
     def _get_toleration_start_ns(self, taints: list[Obj]) -> int:

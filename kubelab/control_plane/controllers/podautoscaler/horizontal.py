@@ -34,6 +34,7 @@ from kubelab.control_plane.controllers.podautoscaler.stabilization import (
 )
 from kubelab.control_plane.controllers.util import conditions
 from kubelab.sim.kernel import SECOND, round_up_to_tick
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 
 KIND = "autoscaling/v2/HorizontalPodAutoscaler"
 PERIOD_SECONDS = 15.0
@@ -71,7 +72,7 @@ class HorizontalController(Controller):
         elif old is None or old.get("spec") != new.get("spec"):
             self.enqueue_after(key_of(new), PERIOD_SECONDS, background=True)
             if not get(new, "status", "conditions"):
-                self._hold_until_check(new, "first check")
+                self._hold_until_check(new, Reason.FIRST_CHECK)
 
     def _hold_until_check(self, scaler: Obj, reason: str) -> None:
         until_ns, timer, _ = self.queue.delayed[key_of(scaler)]
@@ -85,7 +86,7 @@ class HorizontalController(Controller):
         if scaler is None:
             return
         self.enqueue_after(key, PERIOD_SECONDS, background=True)
-        self._hold_until_check(scaler, "next check")
+        self._hold_until_check(scaler, Reason.NEXT_CHECK)
         ref = scaler["spec"]["scaleTargetRef"]
         kind = kinds.find(ref.get("apiVersion", "v1"), ref["kind"])
         if kind is None:
@@ -103,7 +104,7 @@ class HorizontalController(Controller):
         self._note_reading(scaler, Reading())
         self.decide("lack-scale-target")
         self.recorder.event(scaler, "Warning", "FailedGetScale", text)
-        self.hold("no metrics", message=text)
+        self.hold(Reason.NO_METRICS, message=text)
         message = f"the HPA controller was unable to get the target's current scale: {text}"
         self._update_status_if_needed(
             scaler, {}, ("AbleToScale", "False", "FailedGetScale", message)
@@ -185,7 +186,7 @@ class HorizontalController(Controller):
     def _report_invalid_selector(
         self, scaler: Obj, scale: Obj, reason: str, why: str, condition_message: str, text: str
     ) -> None:
-        self.hold("no metrics", message=text)
+        self.hold(Reason.NO_METRICS, message=text)
         self.note(why=text)
         self.decide("reject-selector")
         self.recorder.event(scaler, "Warning", reason, condition_message)
@@ -300,7 +301,7 @@ class HorizontalController(Controller):
             f"error is: {error.around}{error.text}"
         )
         self.recorder.event(scaler, "Warning", "FailedComputeMetricsReplicas", message)
-        self.hold("no metrics", message=error.text)
+        self.hold(Reason.NO_METRICS, message=error.text)
         reason = f"the HPA was unable to compute the replica count: {error.text}"
         self._update_status_if_needed(
             scaler, status, SUCCEEDED_GET_SCALE, ("ScalingActive", "False", error.reason, reason)
@@ -339,7 +340,7 @@ class HorizontalController(Controller):
             sizes = {"current": current, "proposed": max(best.size, limits.least)}
             if best.size < current:
                 seconds = window["stabilizationWindowSeconds"]
-                self.hold("stabilization", until_ns=until_ns, seconds=seconds, **sizes)
+                self.hold(Reason.STABILIZATION, until_ns=until_ns, seconds=seconds, **sizes)
         able = build_condition("AbleToScale", why)
         bounded = build_condition("ScalingLimited", bound, str(desired != steady))
         self.note(desired=desired, current=current, act="—", proposed=best.size, steadied=steady)
@@ -373,9 +374,13 @@ class HorizontalController(Controller):
         self.note(desired=size, current=before, why=reason)
         if self.process.world.detail.get("proposed", size) <= before < size:
             # An earlier recommendation still calls for more pods, although the metrics do not.
-            self.decide("autoscale-stabilized", size=size)
+            self.decide(DecisionReason.AUTOSCALE_STABILIZED, size=size)
         else:
-            name = "autoscale-down" if reason == BELOW_TARGET else "autoscale"
+            name = (
+                DecisionReason.AUTOSCALE_DOWN
+                if reason == BELOW_TARGET
+                else DecisionReason.AUTOSCALE
+            )
             self.decide(name, size=size, rule=rule or reason)
         body = with_(scale, ("spec", "replicas"), size)
         # No metrics were read if the replica count was out of bounds.

@@ -13,6 +13,7 @@ from __future__ import annotations
 from kubelab.api.client.controller import Controller
 from kubelab.api.objects import Obj, freeze, get, name_of, namespace_of
 from kubelab.api.rest import Response
+from kubelab.sim.records.reason_names import DecisionReason
 
 ROOT_CA_NAME = "kube-root-ca.crt"
 ROOT_CA_DESCRIPTION = (
@@ -57,11 +58,11 @@ class PerNamespaceController(Controller):
         title = f"{desired['kind']} {self.object_name}"
         if existing is None:
             self.note(desired=1, current=0, object=f"{self.kind} {self.object_name}")
-            self.decide("create-default-object", object=title)
+            self.decide(DecisionReason.CREATE_DEFAULT_OBJECT, object=title)
             self.create(desired, "on_created")
         elif "data" in desired and existing.get("data") != desired["data"]:
             self.note(desired=1, current=1, object=f"{self.kind} {self.object_name}")
-            self.decide("repair-default-object", object=title)
+            self.decide(DecisionReason.REPAIR_DEFAULT_OBJECT, object=title)
             self.update(freeze({**existing, "data": desired["data"]}))
         else:
             self.note(desired=1, current=1, act="—")

@@ -61,6 +61,7 @@ from kubelab.control_plane.controllers.util.pods import (
     is_terminating,
 )
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 
 
 class StatefulSetController(PodOwners):
@@ -166,7 +167,7 @@ class StatefulSetController(PodOwners):
             pod = pods_by_ordinal[number]
             if is_terminating(pod):
                 if ordered:
-                    self.hold("ordered removal", on=subject_of(pod))
+                    self.hold(Reason.ORDERED_REMOVAL, on=subject_of(pod))
                     self.decide("wait-for-pod-deletion", pod=name_of(pod))
                     return
                 continue
@@ -175,9 +176,9 @@ class StatefulSetController(PodOwners):
                 and not is_available(owner, pod, self.process.now)
                 and pod is not first_unhealthy
             ):
-                self.hold("ordered", on=subject_of(first_unhealthy or pod))
+                self.hold(Reason.ORDERED, on=subject_of(first_unhealthy or pod))
                 return
-            self._delete_pod(pod, "delete-surplus-stateful-pod")
+            self._delete_pod(pod, DecisionReason.DELETE_SURPLUS_STATEFUL_POD)
             if ordered:
                 return
         if is_rolling(owner):
@@ -206,7 +207,7 @@ class StatefulSetController(PodOwners):
             return False
         if is_terminating(pod):
             slot = f"name taken/{ordinal}"
-            self.hold("name taken", on=subject_of(pod), slot=slot)
+            self.hold(Reason.NAME_TAKEN, on=subject_of(pod), slot=slot)
             self.decide("wait-for-pod-deletion", pod=name_of(pod))
             return False
         if get_pod_phase(pod) == "Pending":
@@ -224,9 +225,9 @@ class StatefulSetController(PodOwners):
             self.enqueue_after(self.key, remaining_ns / SECOND)
             slot = f"minReadySeconds/{ordinal}"
             seconds = remaining_ns / SECOND
-            self.hold("minReadySeconds", seconds, seconds=wait, slot=slot)
+            self.hold(Reason.MIN_READY_SECONDS, seconds, seconds=wait, slot=slot)
         elif remaining_ns is None and not is_parallel(owner):
-            self.hold("ordered", on=subject_of(pod))
+            self.hold(Reason.ORDERED, on=subject_of(pod))
         if remaining_ns != 0:
             self.decide(
                 "wait-for-parallel-pod" if is_parallel(owner) else "wait-for-pod-in-order",
@@ -301,7 +302,7 @@ class StatefulSetController(PodOwners):
         revision = current if old else update
         template = get(revision, "data", "spec", "template")
         body = {name: value for name, value in template.items() if name != "$patch"}
-        self.decide("create-stateful-pod", pod=name)
+        self.decide(DecisionReason.CREATE_STATEFUL_POD, pod=name)
         self.create(
             new_pod(owner, freeze(body), ordinal, name_of(revision)), "on_pod_created", name
         )
@@ -321,12 +322,12 @@ class StatefulSetController(PodOwners):
         ]
         if old := stale or (terminating if not missing else ()):
             slot = f"old claim/{ordinal}"
-            self.hold("old claim", on=subject_of(old[0]), slot=slot, pod=name)
+            self.hold(Reason.OLD_CLAIM, on=subject_of(old[0]), slot=slot, pod=name)
         if stale:
             self.decide("wait-for-old-claims", pod=name)
             self.retry()
         elif missing:
-            self.decide("create-stateful-claims", count=len(missing), pod=name)
+            self.decide(DecisionReason.CREATE_STATEFUL_CLAIMS, count=len(missing), pod=name)
             for item in missing:
                 self.create(item, "on_claim_created", name_of(item), name)
         elif terminating:
@@ -398,7 +399,7 @@ class StatefulSetController(PodOwners):
                     if any(
                         get_pod_revision(one) != name_of(update) for one in pods_by_ordinal.values()
                     ):
-                        self.hold("ordered", on=subject_of(pod))
+                        self.hold(Reason.ORDERED, on=subject_of(pod))
                 return
 
     def calculate_status(self, owner: Obj, pods: list[Obj], current: str, update: str) -> Obj:

@@ -19,6 +19,7 @@ from kubelab.api.client.informer import HandlerFilter, Informer, get_owner_kind
 from kubelab.api.objects import Obj, controller_of, labels_of, name_of, namespace_of, uid_of
 from kubelab.api.selectors import LabelSelector
 from kubelab.control_plane.controllers.util.pods import is_terminating, new_controller_ref
+from kubelab.sim.records.reason_names import DecisionReason
 
 
 def index_owners(cache: Informer) -> None:
@@ -64,7 +65,7 @@ def claim_objects(
     for obj in owned:
         if not selector.matches(labels_of(obj)) and not is_terminating(obj):
             has_acted = True
-            controller.decide_also("release", name=name_of(obj))
+            controller.decide_also(DecisionReason.RELEASE, name=name_of(obj))
             finalizer_patch = (
                 {"$deleteFromPrimitiveList/finalizers": [finalizer]} if finalizer else {}
             )
@@ -74,7 +75,7 @@ def claim_objects(
     for obj in orphans:
         if selector.matches(labels_of(obj)) and not is_terminating(obj):
             has_acted = True
-            controller.decide_also("adopt", name=name_of(obj))
+            controller.decide_also(DecisionReason.ADOPT, name=name_of(obj))
             extra_metadata = {"finalizers": [finalizer]} if finalizer else {}
             _patch_owner_references(controller, obj, new_controller_ref(owner), extra_metadata)
     return has_acted

@@ -24,6 +24,7 @@ from kubelab.api.rest import Response
 from kubelab.control_plane.controllers.util.pods import is_terminal
 from kubelab.control_plane.controllers.volume.pod_claims import PODS_WITH_CLAIMS, PodClaims
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 ATTACHMENT, DRIVER = "storage.k8s.io/v1/VolumeAttachment", "storage.k8s.io/v1/CSIDriver"
@@ -158,7 +159,11 @@ class AttachDetachController(Controller):
             for pod in pods:
                 place = {"volume": name_of(volume), "node": other}
                 self.hold(
-                    "attached elsewhere", subject=subject_of(pod), on=on, slot=self.key, **place
+                    Reason.ATTACHED_ELSEWHERE,
+                    subject=subject_of(pod),
+                    on=on,
+                    slot=self.key,
+                    **place,
                 )
                 message = f'Multi-Attach error for volume "{name_of(volume)}" {text}'
                 self.recorder.event(pod, "Warning", "FailedAttachVolume", message)
@@ -201,7 +206,7 @@ class AttachDetachController(Controller):
         else:
             self.decide("wait-for-unmount", node=node)
             self.enqueue_after(key, RETRY_SECONDS, background=True)
-            self.hold("unmount", on=Subject("Node", node), slot=node)
+            self.hold(Reason.UNMOUNT, on=Subject("Node", node), slot=node)
 
     def _can_detach(self, key: str, node_name: str, since: int) -> bool:
         node, volume = self.nodes.get(node_name), self.volumes.get(key)

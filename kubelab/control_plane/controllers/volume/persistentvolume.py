@@ -37,6 +37,7 @@ from kubelab.api.objects import (
 from kubelab.api.rest import Response
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.control_plane.controllers.volume.pod_claims import PODS_WITH_CLAIMS, PodClaims
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 from kubelab.sim.records.reasons import Subject
 
 RESYNC_SECONDS = 15.0
@@ -140,7 +141,7 @@ class PersistentVolumeController(Controller):
             return
         self._schedule_resync()
         if delayed and rules.SELECTED_NODE not in annotations_of(claim):
-            self.hold("first consumer")
+            self.hold(Reason.FIRST_CONSUMER)
             self._emit_delayed_binding_event(claim)
         elif rules.get_storage_class_name(claim):
             self._provision_claim(claim)
@@ -148,7 +149,7 @@ class PersistentVolumeController(Controller):
             self.decide("wait-for-any-volume")
             text = "no persistent volumes available for this claim and no storage class is set"
             self.recorder.event(claim, "Normal", "FailedBinding", text)
-            self.hold("no volume")
+            self.hold(Reason.NO_VOLUME)
 
     def _get_storage_class(self, claim: Obj) -> Obj | None:
         name = rules.get_storage_class_name(claim)
@@ -190,7 +191,7 @@ class PersistentVolumeController(Controller):
             self._schedule_resync()
         if problem:
             on = Subject("PersistentVolume", name)
-            self.hold("named volume", on=on, message=problem)
+            self.hold(Reason.NAMED_VOLUME, on=on, message=problem)
 
     def _emit_delayed_binding_event(self, claim: Obj) -> None:
         pods = sorted(
@@ -215,13 +216,13 @@ class PersistentVolumeController(Controller):
         """Request a volume from the provisioner of the claim's class."""
         name, storage_class = rules.get_storage_class_name(claim), self._get_storage_class(claim)
         if mismatches := rules.explain_mismatches(claim, self.volumes, storage_class):
-            self.hold("no match", message=mismatches)
+            self.hold(Reason.NO_MATCH, message=mismatches)
         elif storage_class is None:
-            self.hold("no class", on=Subject("StorageClass", name))
+            self.hold(Reason.NO_CLASS, on=Subject("StorageClass", name))
         elif storage_class["provisioner"] in (*PROVISIONERS, rules.NO_PROVISIONER):
-            self.hold("provisioner", provisioner=storage_class["provisioner"])
+            self.hold(Reason.PROVISIONER, provisioner=storage_class["provisioner"])
         else:
-            self.hold("unknown provisioner", provisioner=storage_class["provisioner"])
+            self.hold(Reason.UNKNOWN_PROVISIONER, provisioner=storage_class["provisioner"])
         if storage_class is None:
             text = f'storageclass.storage.k8s.io "{name}" not found'
             self.recorder.event(claim, "Warning", "ProvisioningFailed", text)
@@ -269,7 +270,7 @@ class PersistentVolumeController(Controller):
             if get(claim, "spec", "volumeName") != name:
                 annotations[rules.BOUND_BY_CONTROLLER] = "yes"
             changed = with_(claim, ("spec", "volumeName"), name)
-            self.decide("bind-claim", name=name)
+            self.decide(DecisionReason.BIND_CLAIM, name=name)
             self.update(with_(changed, ("metadata", "annotations"), annotations))
         else:
             self._update_claim_status(claim, volume)

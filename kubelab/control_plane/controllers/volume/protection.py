@@ -15,6 +15,7 @@ from kubelab.api.helpers.finalizers import CLAIM_PROTECTION, VOLUME_PROTECTION
 from kubelab.api.objects import EMPTY, NOTHING, Obj, get, key_of, with_
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.control_plane.controllers.volume.pod_claims import PODS_WITH_CLAIMS, PodClaims
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 
@@ -32,7 +33,7 @@ def _sync_finalizer(controller: Controller, obj: Obj, finalizer: str, users: lis
         rest = [item for item in finalizers if item != finalizer]
         controller.update(with_(obj, ("metadata", "finalizers"), rest))
     elif finalizer in finalizers:
-        controller.hold("in use", on=users[0])
+        controller.hold(Reason.IN_USE, on=users[0])
 
 
 class ClaimProtectionController(Controller):

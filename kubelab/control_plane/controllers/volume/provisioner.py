@@ -35,6 +35,7 @@ from kubelab.control_plane.controllers.volume.placement import (
     ProvisioningError,
     place_volume,
 )
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 from kubelab.sim.records.reasons import Subject
 
 DIRECTORY = "/var/lib/kubelab/volumes"
@@ -99,7 +100,7 @@ class ProvisionerController(Controller):
             volume = self.volumes.get(key)
             if volume is not None and not is_terminating(volume):
                 self.note(desired=0, current=1)
-                self.decide("delete-storage")
+                self.decide(DecisionReason.DELETE_STORAGE)
                 self.delete(rules.VOLUME, "", key)
             return
         self.refused.pop(key, None)
@@ -125,7 +126,7 @@ class ProvisionerController(Controller):
             self.recorders[provisioner].event(claim, "Normal", "Provisioning", text)
             self._refuse(claim, storage_class, error)
             return
-        self.decide("provision-volume", name=name)
+        self.decide(DecisionReason.PROVISION_VOLUME, name=name)
         self.recorders[provisioner].event(claim, "Normal", "Provisioning", text)
         volume = self._build_volume(claim, storage_class, name, place)
         self.create(volume, "on_volume_created", key, name, provisioner)
@@ -136,7 +137,7 @@ class ProvisionerController(Controller):
         text = f'failed to provision volume with StorageClass "{name}": {error.message}'
         self.recorders[provisioner].event(claim, "Warning", "ProvisioningFailed", text)
         self.hold(
-            "not provisioned",
+            Reason.NOT_PROVISIONED,
             on=Subject("StorageClass", name),
             provisioner=provisioner,
             error=error.message,

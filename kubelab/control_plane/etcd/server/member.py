@@ -38,6 +38,7 @@ from kubelab.control_plane.etcd.store.mvcc import Store
 from kubelab.sim.kernel import SECOND, Event, World
 from kubelab.sim.log import AppendOnlyLog
 from kubelab.sim.records.metrics import Family
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Origin, Subject
 from kubelab.sim.tree import Obj
 
@@ -500,7 +501,9 @@ class Member(WatchServer):
         self.expiry_timer = self.after(wait, "expire", background=True)
         # In a cluster, this timer mostly expires Events.
         if "apiserver-1" not in self.world.components:
-            self.hold(Subject("", "lease"), "etcd lease", until_ns=due, timer=self.expiry_timer)
+            self.hold(
+                Subject("", "lease"), Reason.ETCD_LEASE, until_ns=due, timer=self.expiry_timer
+            )
 
     # Connections.
 

@@ -21,6 +21,7 @@ from kubelab.network.dns.trail import REPLIES, Failure, Line, Outcome, Step, Tra
 from kubelab.network.dns.upstream import PUBLIC_NAME, PUBLIC_RESOLVERS, SERVER
 from kubelab.network.resolvconf import CLUSTER_DOMAIN
 from kubelab.sim.interface.plurals import join_names
+from kubelab.sim.records.reason_names import Reason
 
 # All of these addresses stand for the same public name server.
 PUBLIC_SERVERS = frozenset((SERVER, *PUBLIC_RESOLVERS))
@@ -263,7 +264,7 @@ def _explain_silent_upstream(record: LookupRecord, query: Query, step: Step) -> 
     assert step.line is not None
     title = f"the upstream server {upstream} does not respond"
     why = f"{name_line(step.line, 'Line')} forwards {strip_dot(step.values['name'])} there."
-    if problem and problem.reason == "denied":
+    if problem and problem.reason == Reason.DENIED:
         title = f"a NetworkPolicy drops CoreDNS's query to the upstream server {upstream}"
         return Cause(Decider.NETWORK_POLICY, title, problem.detail, query, problem=problem)
     if problem and problem.subject.kind == "Service":

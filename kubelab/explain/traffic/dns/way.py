@@ -17,6 +17,7 @@ from kubelab.explain.traffic.dns.record import LookupRecord, Query
 from kubelab.explain.traffic.packets import Failure, name_root_cause
 from kubelab.network.dns.resolver import PORT
 from kubelab.network.resolvconf import CLUSTER_DNS
+from kubelab.sim.records.reason_names import Reason
 
 MAX_LOG_LINES, MAX_ERROR_LENGTH = 5, 260
 
@@ -37,7 +38,7 @@ def explain_silence(record: LookupRecord, query: Query) -> Cause:
         title = "the answer is truncated, and the retry over TCP fails"
         why = join_sentences(f"{to_upper(problem.text)}.", why)
         return cause._replace(decider=Decider.TRUNCATED, title=title, why=why)
-    if problem.reason == "denied":
+    if problem.reason == Reason.DENIED:
         return cause._replace(decider=Decider.NETWORK_POLICY)
     if setting:
         why = join_sentences(setting, f"The cause is that {problem.text}.")

@@ -36,6 +36,7 @@ from kubelab.learn.packs.results.verdicts import Finding, truncate_value
 from kubelab.node.runtime.filesystem.refusals import LIMITS, Cause
 from kubelab.sim.interface.plurals import format_count, join_names
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 # The part of a JSONPath that a reader does not need to recognize the field.
@@ -231,7 +232,7 @@ def _describe_closed_port(runner: Runner, problems: Problems, service: Obj) -> F
     if not results or not all(result.has_failed for result in results):
         return None
     problem = find_problem(problems, results[0], subject)
-    if problem.root_cause.reason != "closed port":
+    if problem.root_cause.reason != Reason.CLOSED_PORT:
         return None
     ports = problem.root.values.get("open_ports")
     cause = ""
@@ -264,7 +265,7 @@ def _describe_problem(runner: Runner, problems: Problems, problem: Problem) -> F
     name, target = f"{subject.kind.lower()} {subject.key.rpartition('/')[2]}", _format_name(subject)
     obj = find_subject(moment, subject)
     cause = join_sentences([_reveal_clue(problems, root, obj)]) if obj else ""
-    if problem.root_cause.reason == "crash back-off" and root.values.get("exit_code") == 1:
+    if problem.root_cause.reason == Reason.CRASH_BACK_OFF and root.values.get("exit_code") == 1:
         logs = f"logs {target} -c {root.values['container']}"
         status, out, _ = runner.kubectl(logs)
         if out.strip() and not status:
@@ -279,18 +280,18 @@ def _describe_problem(runner: Runner, problems: Problems, problem: Problem) -> F
 def _reveal_clue(problems: Problems, root: Problem, obj: Obj) -> str:
     """Return the clue to a root cause that Kubernetes' own messages leave out, if any."""
     cluster = problems.cluster
-    if root.reason == "no matching pods":
+    if root.reason == Reason.NO_MATCHING_PODS:
         return "".join(clues.list_near_labels(problems.stored, obj))
     if obj["kind"] != "Pod":
         return ""
-    if root.reason == "unschedulable":
+    if root.reason == Reason.UNSCHEDULABLE:
         return placement.describe_first_rejection(problems.stored, root, obj)
     refusal = clues.find_container_refusal(cluster, root, obj)
     if refusal and refusal["cause"] in REVEALED_CAUSES:
         return refusals.describe_refusal(refusal, obj)
     if "probe" in root.values and (container := clues.find_container(obj, root)):
         ports = clues.name_missed_ports(cluster, obj, container, str(root.values["probe"]))
-        return f"it listens on {ports}" if ports and root.reason != "probe error" else ""
+        return f"it listens on {ports}" if ports and root.reason != Reason.PROBE_ERROR else ""
     return clues.describe_sidecar(cluster, root, obj)
 
 

@@ -14,6 +14,7 @@ from kubelab.learn.packs.playing import neighbors
 from kubelab.learn.packs.results.verdicts import Finding
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import Event
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 
@@ -34,7 +35,7 @@ def explain_request(cluster: Cluster, finding: Finding, *, should_time_out: bool
             root = find_problem(Problems(cluster), result, client).root
             cause = (
                 _explain_unknown_name(cluster, result)
-                if root.root_cause.reason == "no record"
+                if root.root_cause.reason == Reason.NO_RECORD
                 else ""
             )
             return finding._replace(observation=f"the request fail: {root.brief}", cause=cause)

@@ -58,6 +58,7 @@ from kubelab.sim.kernel import (
     format_timestamp,
     new_tuple,
 )
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.running import time_skip
 
@@ -395,7 +396,9 @@ class HollowNodes(OnDemandNodes):
             container = pod["spec"]["containers"][0]
             names = {"container": container["name"], "image": container["image"]}
             subject, uid = Subject("Pod", key), uid_of(pod)
-            self.hold(subject, "pulling", until_ns=start.running, timer=timer, uid=uid, **names)
+            self.hold(
+                subject, Reason.PULLING, until_ns=start.running, timer=timer, uid=uid, **names
+            )
 
     def _needs_real_runtime(self, image: ImageStatus) -> bool:
         """Check whether an image has a user-defined program or comes from a private registry."""

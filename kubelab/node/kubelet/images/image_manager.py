@@ -23,6 +23,7 @@ from kubelab.node.runtime import gaps, images, registry
 from kubelab.node.runtime.cri.api import CallResult, ImageStatus
 from kubelab.node.runtime.filesystem.refusals import Cause
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.records.reason_names import Reason
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.kubelet import Kubelet
@@ -151,7 +152,7 @@ class ImagePuller:
             self._record_event(request, "Normal", "Pulling", format_pulling_message(name))
             self.kubelet.note(pulls=True, policy=request.policy)
             if self._get_backoff_key(request) not in self.errors:
-                self._hold(request, "pulling", "pull")
+                self._hold(request, Reason.PULLING, "pull")
             self.line.append(request._replace(missed=self.kubelet.world.current))
             self.pull_next()
 
@@ -271,7 +272,7 @@ class ImagePuller:
             worker.restarting.pull_failures[request.container] = Obj(image=request.image, **failure)
         self._hold(
             request,
-            "pull failed",
+            Reason.PULL_FAILED,
             f"start/{request.container}",
             until_ns=now + (self.backoff.get_remaining_ns_since_update(key, now) or retry_ns),
             **failure,

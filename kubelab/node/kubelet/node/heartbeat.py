@@ -26,6 +26,7 @@ from kubelab.node.kubelet.node import node_status
 from kubelab.node.kubelet.status.inherited import merge_with_imported
 from kubelab.node.runtime import machine_files
 from kubelab.sim.kernel import SECOND, RoutineTimer, format_micro_timestamp
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.running import time_skip
 
@@ -215,9 +216,9 @@ class NodeReporter:
             written = find_write_after(kubelet.world, new or EMPTY, 0)
             self.returned = find_recovery_event(kubelet.world, written) or kubelet.world.current
             if until_ns := kubelet.find_next_report():
-                kubelet.hold(kubelet.subject, "status report", until_ns=until_ns)
+                kubelet.hold(kubelet.subject, Reason.STATUS_REPORT, until_ns=until_ns)
         else:
-            kubelet.release(kubelet.subject, "status report")
+            kubelet.release(kubelet.subject, Reason.STATUS_REPORT)
         if self.list_attached_volumes() != before:
             for worker in self.kubelet.workers.values():
                 if worker.mounting.pending:

@@ -17,6 +17,7 @@ from kubelab.api.formats import durations
 from kubelab.api.objects import Obj
 from kubelab.node.runtime.cri.api import CONNECTION_LOST, CallResult
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.records.reason_names import Reason
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.kubelet import Kubelet
@@ -110,7 +111,7 @@ class RuntimeState:
         kubelet = self.kubelet
         if kubelet.runtime.stopped and not self.down:
             until_ns = kubelet.find_next_report(self.find_deadline(kubelet.runtime.left_ns))
-            kubelet.hold(kubelet.subject, "runtime", until_ns=until_ns)
+            kubelet.hold(kubelet.subject, Reason.RUNTIME, until_ns=until_ns)
         else:
             kubelet.release(kubelet.subject, "runtime")
 

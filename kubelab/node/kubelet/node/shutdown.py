@@ -15,6 +15,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from kubelab.node.kubelet import eviction
+from kubelab.sim.records.reason_names import Reason
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.kubelet import Kubelet
@@ -44,7 +45,7 @@ class ShutdownManager:
         regular_seconds = max(0, grace_seconds - critical_seconds)
         self.end(critical=False, longest_seconds=regular_seconds)
         kubelet.hold_for(
-            regular_seconds, kubelet.subject, "shutdown", ("end_critical", critical_seconds)
+            regular_seconds, kubelet.subject, Reason.SHUTDOWN, ("end_critical", critical_seconds)
         )
 
     def end(self, *, critical: bool, longest_seconds: int) -> None:

@@ -24,6 +24,7 @@ from kubelab.node.runtime.cri.api import (
     ContainerStatus,
 )
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.pod.pod_worker import PodWorker
@@ -45,7 +46,7 @@ class PendingStop(NamedTuple):
     waits: str = ""
     timer: int | None = None
     # How the preStop hook has ended, as the reason for the signal. At first, it has not.
-    hook_reason: str = "signal-during-hook"
+    hook_reason: str = DecisionReason.SIGNAL_DURING_HOOK
 
 
 class Kill(NamedTuple):
@@ -95,7 +96,7 @@ class ContainerKiller:
         repeats = record.attempt if name in self.kills else 0
         self.kills[name] = Kill(record.id, killed_by, self.worker.mask(name, message))
         values = self.get_kill_values(name)
-        self.worker.hold("killed", f"kill/{name}", container=name, repeats=repeats, **values)
+        self.worker.hold(Reason.KILLED, f"kill/{name}", container=name, repeats=repeats, **values)
 
     def get_kill_values(self, name: str) -> dict[str, str]:
         """Return the values with which a hold says what killed a container, if anything did."""
@@ -192,7 +193,11 @@ class ContainerKiller:
         if stop is None or stop.waits != HOOK:
             return
         is_success = lifecycle_hooks.is_success(answer)
-        reason = "signal-after-hook" if is_success else "signal-after-failed-hook"
+        reason = (
+            DecisionReason.SIGNAL_AFTER_HOOK
+            if is_success
+            else DecisionReason.SIGNAL_AFTER_FAILED_HOOK
+        )
         self.stops[container_id] = stop._replace(hook_reason=reason)
         if not is_success:
             entry = container_actions.find_container(self.worker.pod, stop.name)

@@ -17,6 +17,7 @@ from kubelab.network.payloads import HttpRequest, RequestOutcome
 from kubelab.node.kubelet.prober import targets
 from kubelab.node.runtime.cri.api import CallResult, ContainerStatus, ExecResult
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.records.reason_names import Reason
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.pod.pod_worker import PodWorker
@@ -38,7 +39,7 @@ def run_hook(
     started = {"pod": worker.key, "container": record.name, "name": name}
     kubelet.note(hooks=[*kubelet.world.detail.get("hooks", ()), started])
     if "sleep" not in hook:
-        worker.hold("hook", slot, hook=name, container=record.name)
+        worker.hold(Reason.HOOK, slot, hook=name, container=record.name)
     if "exec" in hook:
         command = tuple(get(hook, "exec", "command", default=()))
         kubelet.note(hook="exec", command=kubelet.runtime.mask(record.id, " ".join(command))[:120])
@@ -48,7 +49,7 @@ def run_hook(
         kubelet.note(hook="sleep", seconds=seconds)
         kubelet.after(seconds, "hook_over", worker.uid, worker.epoch, reply, context)
         until_ns = kubelet.now + seconds * SECOND
-        worker.hold("hook", slot, until_ns=until_ns, hook=name, container=record.name)
+        worker.hold(Reason.HOOK, slot, until_ns=until_ns, hook=name, container=record.name)
     elif "httpGet" in hook or "tcpSocket" in hook:
         try:
             target = targets.resolve_target(hook, worker.ip, container)

@@ -40,6 +40,7 @@ from kubelab.node.kubelet.volume.volume_manager import VolumeManager
 from kubelab.node.runtime.cri.api import EXITED, RUNNING, CallResult, ContainerStatus, Sandbox
 from kubelab.node.runtime.filesystem.refusals import get_decisive_refusal
 from kubelab.sim.kernel import SECOND, parse_timestamp
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 from kubelab.sim.records.reasons import Subject
 
 if TYPE_CHECKING:
@@ -244,7 +245,7 @@ class PodWorker:
             seconds = max(0, due) / SECOND
             subject, message = Subject("Pod", self.key), ("wake", self.uid, "deadline")
             self.deadline_timer = self.kubelet.hold_for(
-                seconds, subject, "pod deadline", message, uid=self.uid, seconds=limit
+                seconds, subject, Reason.POD_DEADLINE, message, uid=self.uid, seconds=limit
             )
 
     def update(self, pod: Obj) -> None:
@@ -302,7 +303,7 @@ class PodWorker:
         self, why: str, grace_seconds: int | None = None, decision: Obj | None = None
     ) -> None:
         """Start terminating the pod. `decision` is a more specific reason than `why`."""
-        self.ending.decision = decision or self.decide("terminate-pod", why=why)
+        self.ending.decision = decision or self.decide(DecisionReason.TERMINATE_POD, why=why)
         if grace_seconds is None:
             grace_seconds = get(self.pod, "metadata", "deletionGracePeriodSeconds")
         if grace_seconds is None:
@@ -331,7 +332,7 @@ class PodWorker:
             if not self.settled:
                 for slot in (SETUP, *(f"start/{name}" for name in self.waiting)):
                     self.release(slot)
-                self.hold("no runtime", "runtime", on=self.kubelet.subject)
+                self.hold(Reason.NO_RUNTIME, "runtime", on=self.kubelet.subject)
             return
         self.release("runtime")
         if self.ending.begun:
@@ -399,7 +400,7 @@ class PodWorker:
             if not self.network_event_recorded:
                 self.record_event("Warning", "NetworkNotReady", message)
             self.network_event_recorded = True
-            self.hold("network", SETUP, on=kubelet.subject)
+            self.hold(Reason.NETWORK, SETUP, on=kubelet.subject)
             self.retry(SECOND)
             self.end_pass()
             return
@@ -443,7 +444,7 @@ class PodWorker:
             record = state.find_current_container(name)
             if record and record.state == RUNNING and not (is_sidecar and state.started[name]):
                 goal = "started" if is_sidecar else "finished"
-                self.hold("init container", "init", container=name, goal=goal)
+                self.hold(Reason.INIT_CONTAINER, "init", container=name, goal=goal)
                 return
         self.release("init")
 
@@ -458,7 +459,7 @@ class PodWorker:
                 if not container_actions.should_restart(self.pod, item, record.exit_code):
                     exited.append(record.name)
         if running and exited:
-            self.hold("other containers", "others", container=running[0], exited=exited[0])
+            self.hold(Reason.OTHER_CONTAINERS, "others", container=running[0], exited=exited[0])
         else:
             self.release("others")
 
@@ -479,7 +480,7 @@ class PodWorker:
         if "Image" not in reason:
             refs = env.get_referenced_objects(self.pod, self.starting.container)
             self.hold(
-                "cannot start",
+                Reason.CANNOT_START,
                 f"start/{name}",
                 until_ns=self.kubelet.now + retry_ns,
                 on=self.find_missing(refs, message),
@@ -546,6 +547,6 @@ class PodWorker:
         if self.pod["spec"].get("readinessGates"):
             ready = get_condition(Obj(status=status), "Ready")
             if ready.get("reason") == "ReadinessGatesNotReady" and not self.ending.begun:
-                self.hold("readiness gates", "gates", message=ready["message"])
+                self.hold(Reason.READINESS_GATES, "gates", message=ready["message"])
             else:
                 self.release("gates")

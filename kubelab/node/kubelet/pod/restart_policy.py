@@ -18,6 +18,7 @@ from kubelab.api.objects import EMPTY, NOTHING, Obj, get, name_of, namespace_of
 from kubelab.node.kubelet.pod import container_actions
 from kubelab.node.runtime.cri.api import EXITED, ContainerStatus
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.records.reason_names import Reason
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.pod.pod_worker import PodWorker
@@ -79,10 +80,10 @@ class ContainerRestarter:
         entry = container_actions.find_container(worker.pod, name)
         failure = self.pull_failures.get(name)
         if entry and failure and failure["image"] == entry[0].get("image"):
-            worker.hold("pull failed", slot, until_ns=until_ns, container=name, **failure)
+            worker.hold(Reason.PULL_FAILED, slot, until_ns=until_ns, container=name, **failure)
             return
         worker.hold(
-            "crash back-off",
+            Reason.CRASH_BACK_OFF,
             slot,
             until_ns=until_ns,
             container=name,

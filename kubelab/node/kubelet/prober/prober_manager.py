@@ -26,6 +26,7 @@ from kubelab.node.runtime.cri.api import RUNNING, CallResult, ContainerStatus
 from kubelab.node.runtime.cri.execution import EXEC_ERROR_PREFIX
 from kubelab.node.runtime.process import Deferred, Forward, NoAnswer, Refuse
 from kubelab.sim.kernel import SECOND, RoutineTimer
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.kubelet import Kubelet
@@ -217,23 +218,23 @@ class Prober:
         values: dict[str, object] = {"container": name, "probe": kind}
         record = worker.get_latest_containers().get(name)
         if probe.obstacle:
-            reason, values["message"] = "probe error", probe.obstacle
+            reason, values["message"] = Reason.PROBE_ERROR, probe.obstacle
         elif has_failed and probe.result is True:
             threshold = probe.get_threshold("failure")
             due_ns += max(threshold - probe.run - 1, 0) * probe.period_ns
-            reason = "failure threshold"
+            reason = Reason.FAILURE_THRESHOLD
             values |= {"message": probe.output, "threshold": threshold}
         elif has_failed:
-            reason, values["message"] = "probe fails", probe.output
+            reason, values["message"] = Reason.PROBE_FAILS, probe.output
         elif probe.asked and probe.result is not True and probe.get_threshold("success") > 1:
-            reason, values["threshold"] = "success threshold", probe.get_threshold("success")
+            reason, values["threshold"] = Reason.SUCCESS_THRESHOLD, probe.get_threshold("success")
             due_ns += max(probe.get_threshold("success") - probe.run - 1, 0) * probe.period_ns
         elif record and self.kubelet.now < _get_initial_delay_end_ns(probe, record):
-            reason, values["seconds"] = "probe delay", probe.spec["initialDelaySeconds"]
+            reason, values["seconds"] = Reason.PROBE_DELAY, probe.spec["initialDelaySeconds"]
         else:
-            reason, values["seconds"] = "next probe", probe.period_ns // SECOND
-        if kind == LIVENESS and reason == "probe delay":
-            reason = "liveness delay"
+            reason, values["seconds"] = Reason.NEXT_PROBE, probe.period_ns // SECOND
+        if kind == LIVENESS and reason == Reason.PROBE_DELAY:
+            reason = Reason.LIVENESS_DELAY
         worker.hold(reason, slot, until_ns=due_ns, **values)
 
     def run_probe(self, key: Key) -> None:
@@ -460,7 +461,7 @@ class Prober:
             kubelet.note(changed=True)
             if success and kind != LIVENESS:
                 worker.writer.next_decision = worker.decide(
-                    "pass-probe", container=name, probe=kind
+                    DecisionReason.PASS_PROBE, container=name, probe=kind
                 )
             elif kind == READINESS:
                 worker.writer.next_decision = worker.decide(

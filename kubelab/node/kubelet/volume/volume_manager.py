@@ -23,6 +23,7 @@ from kubelab.node.kubelet.pod import downward_api
 from kubelab.node.kubelet.volume import claims, contents
 from kubelab.node.runtime.filesystem.disk import is_system_directory
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 if TYPE_CHECKING:
@@ -231,7 +232,7 @@ class VolumeManager:
                 on = Subject(claims.CLAIM, f"{refs[name].namespace}/{refs[name].name}")
             until_ns = kubelet.now + worker.retry_ns if worker.retry_ns else 0
             details = {"volume": name, "message": self.errors[name]}
-            worker.hold("mount", "setup", until_ns=until_ns, on=on, **details)
+            worker.hold(Reason.MOUNT, "setup", until_ns=until_ns, on=on, **details)
         worker.end_pass()
 
     def _set_up(self, volume: Obj) -> str:

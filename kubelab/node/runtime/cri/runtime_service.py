@@ -44,6 +44,7 @@ from kubelab.node.runtime.host_shell import Command, HostShellMixin
 from kubelab.node.runtime.launcher import Launcher
 from kubelab.node.runtime.process_table import HOOK, PROBE
 from kubelab.sim.kernel import SECOND, Component, Event
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.tree import Obj
 
@@ -385,7 +386,7 @@ class Runtime(
             container.kill_timer = self.hold_for(
                 timeout_seconds,
                 Subject("Pod", container.pod),
-                "grace period",
+                Reason.GRACE_PERIOD,
                 ("kill_now", container_id),
                 slot=container_id,
                 uid=container.sandbox.config.uid,

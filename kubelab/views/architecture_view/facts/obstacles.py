@@ -20,6 +20,7 @@ from kubelab.explain.wording.titles import describe_reason
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.differences import CONTENTS, DATA, EMPTY_DATA, Difference
 from kubelab.sim.records.passages import ESCALATION, IMPERSONATION, Actor, Stage
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.trace import Trace
 from kubelab.views.architecture_view.facts.story_state import StoryState, read_subject
@@ -40,7 +41,7 @@ MESSAGE_FRAME = re.compile(
     r'| \((pod or )?containers? ".*?\)'
 )
 # The faults that change the look of no component.
-INVISIBLE_FAULTS = ("impaired", "expired")
+INVISIBLE_FAULTS = (Reason.IMPAIRED, Reason.EXPIRED)
 
 
 class Refusal(TypedDict):
@@ -143,7 +144,7 @@ def list_causes(story: StoryState, refusal: Refusal | None) -> list[Subject]:
     if ending := story.ending:
         problems = [ending.headline.problem, *(one.problem for one in ending.clients.lost)]
         # A controller whose request is refused is not at fault.
-        roots = [one.root for one in problems if one and one.root.reason != "refused"]
+        roots = [one.root for one in problems if one and one.root.reason != Reason.REFUSED]
         # A Service's own shape shows that its pods are gone.
         causes += [
             one.subject

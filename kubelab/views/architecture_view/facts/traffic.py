@@ -25,6 +25,7 @@ from kubelab.explain.traffic.packets import find_service
 from kubelab.network.podclient import OUTSIDE
 from kubelab.node.runtime.pod_clients import get_depth_change
 from kubelab.sim.kernel import SECOND, Event
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.trace import Trace
 from kubelab.views.architecture_view.facts.load_outlook import Endpoints, Outlook, find_outlook
 from kubelab.views.architecture_view.facts.story_state import StoryState
@@ -34,14 +35,14 @@ from kubelab.views.core.drawing.evidence import Fact, cite, cite_object, compute
 WINDOW_NS = 2 * SECOND
 MAX_REQUESTS = 50
 # Short forms for the reasons of a failed connection that are unclear by themselves.
-OBSTACLES = {
-    "denied": "blocked by {name}",
-    "closed port": "nothing listens on {port}",
-    "no server": "its pods do not listen",
-    "no port": "the old port is gone",
-    "stale rules": "stale rules on {name}",
-    "powered off": "{name} is off",
-    "setting": "misconfigured",
+OBSTACLES: dict[str, str] = {
+    Reason.DENIED: "blocked by {name}",
+    Reason.CLOSED_PORT: "nothing listens on {port}",
+    Reason.NO_SERVER: "its pods do not listen",
+    Reason.NO_PORT: "the old port is gone",
+    Reason.STALE_RULES: "stale rules on {name}",
+    Reason.POWERED_OFF: "{name} is off",
+    Reason.SETTING: "misconfigured",
 }
 # What the clients' card says in place of a count, which may be out of date and varies by chance.
 OUTLOOK_NOTES = {

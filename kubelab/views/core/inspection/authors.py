@@ -15,6 +15,7 @@ from kubelab.explain.past import read_key_at
 from kubelab.explain.readers.milestones import is_well_formed
 from kubelab.explain.records.writers import get_decision
 from kubelab.sim.records.passages import FieldPath
+from kubelab.sim.records.reason_names import DecisionReason
 from kubelab.sim.records.reasons import Subject
 from kubelab.views.core.inspection.changes import BOOKKEEPING, decode_value, diff_fields
 from kubelab.views.core.inspection.credits import (
@@ -208,7 +209,7 @@ def _find_owner(write: Write) -> Subject | None:
     if decision := get_decision(write.event):
         candidates.append(decision.subject)
         # A pod owns its ResourceClaim, but the template is an object of its own.
-        if decision.reason == "create-resource-claim":
+        if decision.reason == DecisionReason.CREATE_RESOURCE_CLAIM:
             template = f"{namespace}/{decision.values['template']}"
             candidates.append(Subject(RESOURCE_TEMPLATE, template))
     return next((one for one in candidates if (one.kind, obj["kind"]) in COPYING_KINDS), None)

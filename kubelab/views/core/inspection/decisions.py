@@ -11,6 +11,7 @@ from kubelab.explain.records.actions import REJECTION_CODES
 from kubelab.explain.records.writers import get_decision
 from kubelab.sim.kernel import Event
 from kubelab.sim.links import get_role
+from kubelab.sim.records.reason_names import DecisionReason
 from kubelab.sim.records.reasons import get_reason
 
 # The actions of a container runtime and of a program in a pod. Their other verbs are replies.
@@ -64,7 +65,11 @@ def is_decision(event: Event) -> bool:
     if role == "scheduler":
         return verb == "schedule_one" and bool(detail.get("pod")) and not detail.get("skipped")
     if role in ("controller-manager", "operator"):
-        if get_reason(detail) in ("complete-job", "complete-empty-job", "fail-job"):
+        if get_reason(detail) in (
+            DecisionReason.COMPLETE_JOB,
+            DecisionReason.COMPLETE_EMPTY_JOB,
+            DecisionReason.FAIL_JOB,
+        ):
             # It ends a Job only once its pods' finalizers are gone, and so upon a response.
             return True
         # The Endpoints controller only duplicates the EndpointSlices for older clients.
@@ -117,7 +122,7 @@ def describe_action(event: Event) -> tuple[str, str]:
             word = "shutdown ends on"
         return word.replace("_", " "), str(detail.get("node") or next(iter(parts), ""))
     if role in ("controller-manager", "operator") and detail.get("act"):
-        if get_reason(detail) == "remove-taints":
+        if get_reason(detail) == DecisionReason.REMOVE_TAINTS:
             # The action lists the taints that remain, which would read as adding them.
             return f"remove taints: {', '.join(detail['removed'])}", ""
         # The only thing that the taint eviction controller plans is an eviction.

@@ -9,6 +9,7 @@ from kubelab.explain.health.problems import Problems
 from kubelab.explain.index import MAX_SCANNED_EVENTS
 from kubelab.explain.records.waits import list_pending_waits
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.running import idle
 from kubelab.views.core.kind import SWEEP
 
@@ -16,7 +17,12 @@ if TYPE_CHECKING:
     from kubelab.views.core.view import View
 
 # The problems with which a container will be restarted again.
-RESTART_REASONS = ("crash back-off", "failure threshold", "probe kills", "restarts")
+RESTART_REASONS = (
+    Reason.CRASH_BACK_OFF,
+    Reason.FAILURE_THRESHOLD,
+    Reason.PROBE_KILLS,
+    Reason.RESTARTS,
+)
 NOTHING_NEW = "Nothing new has happened yet."
 
 

@@ -244,7 +244,9 @@ def list_listener_faults(problems: Problems, gateway: Obj) -> list[tuple[Obj, st
 
 def list_gateway_faults(problems: Problems, gateway: Obj) -> list[RouteFault]:
     has_class = _find(problems, "GatewayClass", str(get(gateway, "spec", "gatewayClassName")))
-    if not (has_class and list_rows(gateway, "status", "conditions")):
+    # Until a controller reports, the conditions are the CRD's defaults, which are Unknown.
+    conditions = list_rows(gateway, "status", "conditions")
+    if not has_class or all(one.get("status") == "Unknown" for one in conditions):
         return [RouteFault("any request", _explain_silence(problems, gateway))]
     faults = [
         RouteFault(f"its listener {listener.get('name')}", reason)

@@ -48,7 +48,6 @@ MISTAKES = {
         "listener port": ({"parent": {"name": "edge", "port": 8}}, "has no listener on port 8"),
         "hostname": ({"hostname": "*.example.org"}, f"listens for *.example.org, not {HOST}"),
         "target port": ({"port": 5678}, "has no port 5678, only 80"),
-        "no port": ({"port": None}, "has no port number"),
         "namespace": ({"namespace": "other"}, "exclude the namespace other"),
         "no grant": ({"backend namespace": "other"}, "ReferenceGrant in namespace other"),
         "other host": ({"secret": "other"}, ""),

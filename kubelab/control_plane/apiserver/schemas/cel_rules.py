@@ -49,11 +49,13 @@ def find_ratcheted_errors(schema: Any, obj: Obj, old: Obj) -> list[FieldError]:
 
 
 def _iter_violations(
-    schema: Any, value: Any, old: Any, path: str
+    schema: Any, value: Any, old: Any, path: str, is_unchanged: bool = False
 ) -> Iterator[tuple[FieldError, bool]]:
     """Yield each violation, and whether it can be ratcheted because the value is unchanged."""
     if value is None:
         return
+    # An item of an atomic list has no old value, so it counts as unchanged if its list is.
+    is_unchanged = is_unchanged or value == old
     if schema.get(RULES):
         bound = {"self": to_cel_value(schema, value)}
         if old is not None:
@@ -62,7 +64,7 @@ def _iter_violations(
             problem = _evaluate_rule(rule, bound, path, schema.get("type") or "", value)
             if problem is not None:
                 # Transition rules are never ratcheted.
-                yield problem, value == old and "oldSelf" not in str(rule.get("rule"))
+                yield problem, is_unchanged and "oldSelf" not in str(rule.get("rule"))
     properties = schema.get("properties") or EMPTY
     extra = schema.get("additionalProperties")
     if isinstance(value, dict):
@@ -71,12 +73,12 @@ def _iter_violations(
             inner = properties.get(key, extra)
             if isinstance(inner, dict):
                 below = f"{path}.{key}" if path else key
-                yield from _iter_violations(inner, item, before.get(key), below)
+                yield from _iter_violations(inner, item, before.get(key), below, is_unchanged)
     elif isinstance(value, list) and isinstance(schema.get("items"), dict):
         old_items = _index_map_list(schema, old)
         for at, item in enumerate(value):
             match = old_items.get(_map_list_key(schema, item)) if old_items else None
-            yield from _iter_violations(schema["items"], item, match, f"{path}[{at}]")
+            yield from _iter_violations(schema["items"], item, match, f"{path}[{at}]", is_unchanged)
 
 
 def _map_list_key(schema: Any, item: Any) -> str:

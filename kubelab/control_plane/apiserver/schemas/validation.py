@@ -169,6 +169,7 @@ def _matches_pattern(pattern: str, value: str) -> bool:
 
 _FORMATS = {
     "ipv4": r"(\d{1,3}\.){3}\d{1,3}",
+    "ipv6": r"[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*",
     "uuid": r"[0-9a-fA-F]{8}(-?[0-9a-fA-F]{4}){3}-?[0-9a-fA-F]{12}",
     "date": r"\d{4}-\d\d-\d\d",
     "email": r"[^@\s]+@[^@\s]+",

@@ -4,7 +4,7 @@ minutes: 10
 manifests: site
 text: |
   Edit both files in `site/`, so that `api` answers `http://shop.example.com/v1` and every path below it, and `shop` answers the rest.
-  Only `shop` and the Ingress controller, which has the label `app=ingress-nginx` in the namespace `ingress-nginx`, may connect to `api` directly.
+  Only `shop` and the pods in the namespace `ingress-nginx` may connect to `api` directly. The Ingress controller runs there, with the label `app=ingress-nginx`.
 files: [site/ingress.yaml, site/policy.yaml]
 start:
   nodes: 2
@@ -29,7 +29,7 @@ checks:
   report: ingress
   hint: >-
     In `site/ingress.yaml`, add a second item to the `paths` of the same host, with `path: /v1`, `pathType: Prefix` and the Service `api`. Use the
-    Service's port, 80, and not the pod's. Keep `ingressClassName: nginx`.
+    Service's port, 80, and keep `ingressClassName: nginx`.
 - that: api also answers the paths below /v1
   curl: http://shop.example.com/v1/items
   from: client

@@ -27,12 +27,12 @@ checks:
     --cluster`, and type `skip 10s`. Then use `etcdctl member add NAME --peer-urls=http://NAME:2380`, and start that member too. A learner votes only
     after `etcdctl member promote ID`.
 # These two make the result above hold for any two members.
-- that: every member is running
+- that: no member that has been started is down
   etcdctl: endpoint health --cluster
   hint: >-
-    Every member must be running, including one that you have added. Find the unhealthy one with `etcdctl endpoint health --cluster`. Run `start NAME`
+    Every member must be running. Find the unhealthy one with `etcdctl endpoint health --cluster`. Run `start NAME`
     if you need it, or else `etcdctl member remove ID`.
-- that: every member has a vote
+- that: every member has been started, and has a vote
   etcdctl: member list
   lacks: 'unstarted|, true'
   hint: >-

@@ -20,10 +20,10 @@ from fnmatch import fnmatchcase
 from functools import lru_cache
 from html import unescape
 
+from kubelab.explain.readers.stored_fields import flatten_value
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.drawing.evidence import OPERATIONS, describe_source
 from kubelab.views.core.drawing.picture import HEIGHT, MIN_FONT_SIZE, STACK_BELOW
-from kubelab.views.core.inspection.changes import flatten_value
 from kubelab.views.core.stepping import cursors
 from kubelab.views.scheduler_view.preview import load_decision
 

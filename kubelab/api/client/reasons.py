@@ -694,7 +694,9 @@ REASONS: dict[str, Reason] = {
         "create 1", "creates {object} in namespace {key}", "every namespace needs one"
     ),
     DecisionReason.REPAIR_DEFAULT_OBJECT: Reason(
-        "repair 1", "restores {object} in namespace {key}", "it was modified"
+        "repair 1",
+        "restores {object} in namespace {key}",
+        "pods need the CA certificate in it to trust the API server",
     ),
     "delete-orphaned-token": Reason(
         "delete the token of missing account {account}",

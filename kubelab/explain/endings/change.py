@@ -6,26 +6,27 @@ from bisect import bisect_left
 from collections import Counter
 from collections.abc import Iterator
 
-from kubelab.api.objects import Obj, controller_of, get, key_of, name_of, uid_of
+from kubelab.api.objects import Obj, get, key_of, name_of, uid_of
 from kubelab.explain.apps.dependencies import API_SERVICE
 from kubelab.explain.endings import access, apps, network_rules
 from kubelab.explain.endings.comparison import Comparison, is_system
 from kubelab.explain.endings.components import count_objects
 from kubelab.explain.endings.configuration import list_corefile_facts, list_source_facts
 from kubelab.explain.endings.record import Change, Fact, Fate, Rank
+from kubelab.explain.endings.undoings import Reply, Undoing, find_undoing
 from kubelab.explain.health.cycles import OUSTING_KINDS
-from kubelab.explain.health.inference import get_subject, is_active, is_deleted
+from kubelab.explain.health.inference import is_active, is_deleted
 from kubelab.explain.health.problems import Problem
 from kubelab.explain.health.routes import is_gateway_api
-from kubelab.explain.readers.field_changes import list_changed_fields
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
-from kubelab.explain.readers.milestones import Milestone, is_well_formed
+from kubelab.explain.readers.milestones import Milestone
 from kubelab.explain.readers.transitions import list_ready_endpoints
 from kubelab.explain.records.actions import get_action_log, is_action
 from kubelab.explain.records.corefile import COREFILE
-from kubelab.explain.records.holds import describe_hold, find_subject
+from kubelab.explain.records.holds import describe_hold
 from kubelab.explain.records.permissions import explain_access
 from kubelab.explain.records.settings import describe_setting, name_setting
+from kubelab.explain.records.versions import list_written_keys
 from kubelab.explain.traffic.packets import list_slices
 from kubelab.explain.traffic.requests import describe_request
 from kubelab.sim.interface.plurals import format_count
@@ -219,39 +220,25 @@ def _find_reversal(story: Comparison) -> Change | None:
 
 
 def _find_undoing(story: Comparison, write: Milestone) -> Fact | None:
-    subject = write.subject
-    old, new = story.before.find(subject), story.now.find(subject)
-    if write.kind is MilestoneKind.USER_DELETED:
-        # A pod that is replaced is told as its app's recovery.
-        is_back = new and not is_deleted(new) and subject.kind != "Pod"
-        return Fact("created again") if is_back else _find_successor(story, old)
-    if write.kind is MilestoneKind.USER_CREATED:
-        # A Job is meant to go when it has finished, and a key is no object.
-        return None if new or subject.kind in ("Job", "Key") else Fact("deleted again")
-    if not (old and new) or uid_of(old) != uid_of(new):
+    cluster, subject = story.cluster, write.subject
+    event = cluster.trace[write.event - 1]
+    key = next((one for one in list_written_keys(event) if one.endswith(f"/{subject.key}")), "")
+    # A pod that is replaced is told as its app's recovery.
+    if not key or (write.kind is MilestoneKind.USER_DELETED and subject.kind == "Pod"):
         return None
-    written = find_subject(story.cluster.at(event=write.event), subject)
-    if not (written and is_well_formed(written)):
-        return None
-    # `kubectl replace` drops this annotation, and the controller puts it back.
-    edits = [one for one in list_changed_fields(old, written) if "io/revision" not in one.path]
-    later = {one.path for one in list_changed_fields(written, new)}
-    lasting = list_changed_fields(old, new)
-    if edits and all(one.path in later and one not in lasting for one in edits):
-        if write.values.get("is_applied"):
-            return Fact("manifest reverted", {"count": write.note})
-        return Fact("reverted", {"fields": [one.path for one in edits]})
-    return None
-
-
-def _find_successor(story: Comparison, old: Obj | None) -> Fact | None:
-    """Recognize a deleted object that its controller has replaced under another generated name."""
-    prefix = get(old, "metadata", "generateName")
-    if not (old and prefix and controller_of(old)) or old["kind"] == "Pod":
-        return None
-    for new in story.now.list_kind(old["kind"]):
-        if controller_of(new) == controller_of(old) and not story.before.find(get_subject(new)):
+    match find_undoing(cluster, event, key, len(cluster.trace)):
+        case Undoing(reply=Reply.RECREATED) if subject.kind != "Pod":
+            return Fact("created again")
+        case Undoing(reply=Reply.REPLACED, result=new) if new and subject.kind != "Pod":
             return Fact("created anew", {"name": name_of(new)})
+        # A Job is meant to go when it has finished.
+        case Undoing(reply=Reply.DELETED) if subject.kind != "Job":
+            return Fact("deleted again") if write.kind is MilestoneKind.USER_CREATED else None
+        case Undoing(reply=Reply.REVERTED, is_partial=False):
+            is_applied = write.values.get("is_applied")
+            return (
+                Fact("manifest reverted", {"count": write.note}) if is_applied else Fact("reverted")
+            )
     return None
 
 

@@ -318,7 +318,7 @@ HOLD_REASONS: dict[str, HoldReason] = {
         "{subject} is not removed while it has the finalizer {finalizers}",
         "for a finalizer to be removed",
         "The controller that added a finalizer must remove it.",
-        "If that controller is gone for good, remove the finalizer from metadata.finalizers.",
+        "If no running controller handles it, remove the finalizer from metadata.finalizers.",
     ),
     Reason.BUILT_IN_FINALIZER: HoldReason(
         "Finalizer",

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kubelab.api.clusterlike import SnapshotLike
-from kubelab.explain.cut import Cut
 from kubelab.explain.health.inference import is_deleted
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import Milestone
@@ -26,8 +25,8 @@ from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.frames.account import Account
 from kubelab.views.core.inspection.etcd_journal import REGISTRY
 from kubelab.views.core.view import View
-from kubelab.views.etcd_view.lost_writes import explain_undoing
 from kubelab.views.etcd_view.names import name_key
+from kubelab.views.etcd_view.own_writes import explain_undoing
 from kubelab.views.etcd_view.story_keys import StoryKeys
 
 
@@ -139,7 +138,7 @@ def _describe_reply(view: View, cursor: Cursor) -> Account | None:
     }
     if not actors:
         return None
-    undoing = explain_undoing(keys, keys.list_own(Cut(cursor.event)))
+    undoing = explain_undoing(keys)
     if undoing and undoing.events[-1] in actors:
         return undoing._replace(events=undoing.events[-1:])
     last = max(actors)

@@ -16,6 +16,7 @@ from kubelab.explain.chapters.chapter import CHAPTER, STEP, WAIT, Chapter
 from kubelab.explain.cut import Cut
 from kubelab.explain.endings.wording import describe_etcd
 from kubelab.explain.records.actions import MAX_COMMAND_EVENTS, REQUEST_VERBS
+from kubelab.explain.records.last_request import is_futile
 from kubelab.explain.records.outages import Outages
 from kubelab.explain.records.passages import Passage
 from kubelab.explain.story import get_story
@@ -27,8 +28,8 @@ from kubelab.views.core.frames.headline import has_looked_since
 from kubelab.views.core.inspection.etcd_journal import REGISTRY, Entry, get_journal, is_visible
 from kubelab.views.core.stepping.verdicts import is_refusal
 from kubelab.views.core.view import View
-from kubelab.views.etcd_view import held_keys, lost_writes, maintenance
-from kubelab.views.etcd_view.heartbeats import describe_silence, find_silent_node
+from kubelab.views.etcd_view import held_keys, maintenance, own_writes
+from kubelab.views.etcd_view.heartbeats import describe_silence, find_unnoticed_node
 from kubelab.views.etcd_view.names import VERBS, name_key
 from kubelab.views.etcd_view.ownership import narrow_options
 from kubelab.views.etcd_view.races import describe_overwrite, describe_race
@@ -86,7 +87,7 @@ def put_aside(view: View) -> Account | None:
     story = _read_story(view, cursor.event)
     own = story.list_own(Cut(cursor.event))
     if own and own[-1].event == cursor.focus and own[-1].type != "write":
-        return _explain_obstacle(story, lost_writes.find_last_request(story), None)
+        return _explain_obstacle(story, story.last_request, None)
     full = maintenance.explain_full_database(story)
     if full or cursor.focus in story.journal.maintenance:
         return full
@@ -142,15 +143,15 @@ def _explain_result(
     if entries and not is_default and (overwrite := describe_overwrite(story, entries)):
         return Account(overwrite.title, overwrite.why, _list_events(entries), tells_ending=True)
     writes = [one for one in own if one.type == "write"]
-    request = lost_writes.find_last_request(story)
+    request = story.last_request
     account = _explain_obstacle(story, request, ending)
-    account = account or lost_writes.explain_refusal(ending, has_stored=bool(writes))
+    account = account or own_writes.explain_refusal(ending, has_stored=bool(writes))
     own_keys = dict.fromkeys(one.keys[0] for one in writes)
     account = account or held_keys.explain_held_key(story, own_keys, ending, is_own=True)
     if request and not writes:
-        account = account or lost_writes.explain_no_change(story, request)
+        account = account or own_writes.explain_no_change(story, request)
     account = account or held_keys.explain_leftovers(story, writes)
-    account = account or lost_writes.explain_undoing(story, writes)
+    account = account or own_writes.explain_undoing(story)
     if writes:
         account = account or held_keys.explain_release(story, writes[-1])
     return account or held_keys.explain_held_key(story, story.keys, ending, is_own=False)
@@ -160,12 +161,12 @@ def _explain_obstacle(
     story: StoryKeys, request: Passage | None, ending: Chapter | None
 ) -> Account | None:
     """Explain the unfinished deletion that has kept the user's request from having an effect."""
-    if request is None or not lost_writes.is_futile(request):
+    if request is None or not is_futile(request):
         return None
     namespace = story.journal.find_key("Namespace", request.namespace)
     # An object in a terminating namespace can still be updated and deleted.
     is_barred = request.verb == "create" and request.namespace
-    keys = [lost_writes.find_requested_key(story, request), *([namespace] if is_barred else [])]
+    keys = [story.find_requested_key(request), *([namespace] if is_barred else [])]
     start = "Your request was refused." if request.refusal else "Your request changed nothing."
     held = held_keys.explain_held_key(story, filter(None, keys), ending, is_own=True, start=start)
     return held and held._replace(tells_ending=True)
@@ -174,9 +175,9 @@ def _explain_obstacle(
 def _explain_silence(story: StoryKeys) -> Account | None:
     """Say what is still stored about a node that has stopped sending heartbeats."""
     cluster = story.cluster
-    if cluster.history.hides_causes or not is_default_scope(story.options):
+    if not is_default_scope(story.options):
         return None
-    node = find_silent_node(cluster, story.event)
+    node = find_unnoticed_node(cluster, story.event)
     silence = describe_silence(cluster, node, story.revision) if node else None
     if node is None or silence is None or silence["ready"]["value"] != "True":
         return None
@@ -259,7 +260,7 @@ def _describe_unchanged(story: StoryKeys, entries: list[Entry], prefix: str) -> 
     is_about_members = prefix == REGISTRY and story.told and "etcd-2" in cluster.world.components
     if is_wide or is_about_members or _is_fault(story):
         return Account(_describe_members(story))
-    if prefix == REGISTRY and lost_writes.find_last_request(story):
+    if prefix == REGISTRY and story.last_request:
         return Account(NOTHING_STORED)
     keys = list(cluster.at(event=story.event).keys("" if prefix == REGISTRY else prefix))
     if prefix != REGISTRY:

@@ -6,14 +6,15 @@ import json
 from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple, TypedDict
 
-from kubelab.views.core.drawing.evidence import Fact, cite_key
-from kubelab.views.core.inspection.changes import (
+from kubelab.explain.readers.stored_fields import (
     BOOKKEEPING,
     IDENTITY_FIELDS,
     Change,
+    align_items,
     decode_value,
     name_item,
 )
+from kubelab.views.core.drawing.evidence import Fact, cite_key
 
 MAX_FIELDS = 12
 # Among all the fields of an object, these say the most about it.
@@ -84,7 +85,8 @@ def describe_fields(key: str, old: Version, new: Version, changes: Sequence[Chan
         facts = [
             cite_key(key, version.revision, text, "value", path)
             for version, text in ((old, before), (new, after))
-            if version.record
+            # The place of a removed or an added item can belong to another one in that version.
+            if version.record and (text or "[" not in path)
         ]
         fields.append(
             Field(
@@ -107,6 +109,8 @@ def _iter_leaves(
     path, indent = (levels[-1]["path"], levels[-1]["indent"] + 2) if levels else ("", 0)
     if levels and path in wanted:
         yield levels, isinstance(old if new is None else new, str)
+    if isinstance(old, list) and isinstance(new, list):
+        old, new = align_items(old, new)
     before, after = _list_children(old, path), _list_children(new, path)
     for child, (text, _) in (before | after).items():
         if inside := [one for one in wanted if one.startswith(child)]:
@@ -128,7 +132,11 @@ def _list_children(value: object, path: str) -> dict[str, tuple[str, object]]:
         prefix = path and f"{path}."
         return {f"{prefix}{name}": (f"{name}:", item) for name, item in value.items()}
     items = enumerate(value if isinstance(value, list) else ())
-    return {f"{path}[{name_item(item) or at}]": (_introduce(item), item) for at, item in items}
+    return {
+        f"{path}[{name_item(item) or at}]": (_introduce(item), item)
+        for at, item in items
+        if item is not None
+    }
 
 
 def _introduce(item: object) -> str:

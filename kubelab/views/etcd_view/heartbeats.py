@@ -9,10 +9,10 @@ from kubelab.control_plane.controllers.nodelifecycle.node_lifecycle_controller i
     LEASE_NAMESPACE,
 )
 from kubelab.explain.past import read_key_at
+from kubelab.explain.readers.stored_fields import flatten_value
 from kubelab.explain.records.holds import list_holds
 from kubelab.sim.records.reason_names import Reason
 from kubelab.views.core.drawing.evidence import Fact, cite_key
-from kubelab.views.core.inspection.changes import flatten_value
 from kubelab.views.core.inspection.etcd_journal import Entry, Journal, get_key_of
 
 READY, RENEW_TIME = "status.conditions[Ready].status", "spec.renewTime"
@@ -47,6 +47,11 @@ def find_silent_node(cluster: ClusterLike, event: int) -> SilentNode | None:
         return None
     lease = get_key_of("Lease", f"{LEASE_NAMESPACE}/{names[-1]}")
     return SilentNode(names[-1], get_key_of("Node", names[-1]), lease)
+
+
+def find_unnoticed_node(cluster: ClusterLike, event: int) -> SilentNode | None:
+    """Return a silent node that no chapter has told of. In a task, the learner has to find it."""
+    return None if cluster.history.hides_causes else find_silent_node(cluster, event)
 
 
 def describe_silence(cluster: ClusterLike, node: SilentNode, revision: int) -> Silence | None:

@@ -14,6 +14,7 @@ from kubelab.explain.health.problems import Problem, Problems
 from kubelab.explain.past import read_key_at
 from kubelab.explain.readers.milestones import is_well_formed
 from kubelab.explain.records.holds import find_subject
+from kubelab.explain.records.versions import find_finalizer_addition
 from kubelab.explain.sentences import to_upper
 from kubelab.explain.wording.decisions import describe_actor
 from kubelab.sim.interface.plurals import format_count, join_names
@@ -100,7 +101,14 @@ def _describe_finished_user(problems: Problems, problem: Problem) -> str:
 
 
 def _list_events(story: StoryKeys, key: str) -> tuple[int, ...]:
-    return tuple(one.event for one in story.journal.list_writes(key, story.event)[-1:])
+    """Return the write that has marked a key for deletion, if the history has it."""
+    marked: tuple[int, ...] = ()
+    for write in reversed(story.journal.list_writes(key, story.event)):
+        obj = read_object(story, key, write.revision)
+        if not (obj and is_deleted(obj)):
+            break
+        marked = (write.event,)
+    return marked
 
 
 def _describe_keeper(story: StoryKeys, key: str, obj: Obj) -> str:
@@ -109,9 +117,11 @@ def _describe_keeper(story: StoryKeys, key: str, obj: Obj) -> str:
     if get(obj, "metadata", "deletionGracePeriodSeconds") and obj["kind"] == "Pod":
         return "Its key only has a deletionTimestamp until the kubelet ends the grace period."
     if custom := finalizers.list_custom_finalizers(obj):
-        added = _find_addition(story, key, custom[0])
-        if added is None or story.cluster.history.hides_causes:
+        record = read_key_at(story.cluster, story.revision, key)
+        event = find_finalizer_addition(story.cluster, record, custom[0])
+        if event is None or event.id not in story.journal.by_event:
             return "The deletion has only set deletionTimestamp in its key."
+        added = story.journal.by_event[event.id][-1]
         who = describe_actor(find_actor(story.cluster, story.journal, added))
         return f"{to_upper(who)} added {custom[0]} at revision {added.revision}."
     if names:
@@ -119,16 +129,6 @@ def _describe_keeper(story: StoryKeys, key: str, obj: Obj) -> str:
     if obj["kind"] == "Namespace":
         return "The namespace controller holds its key until it is empty."
     return "The deletion has only set deletionTimestamp in its key."
-
-
-def _find_addition(story: StoryKeys, key: str, finalizer: str) -> Entry | None:
-    """Return the write since which a key has had a finalizer, if the history goes back that far."""
-
-    def has_finalizer(revision: int) -> bool:
-        return finalizer in (get(read_object(story, key, revision), "metadata", "finalizers") or ())
-
-    writes = story.journal.list_writes(key, story.event)
-    return next((one for one in reversed(writes) if not has_finalizer(one.revision - 1)), None)
 
 
 def explain_leftovers(story: StoryKeys, own: list[Entry]) -> Account | None:

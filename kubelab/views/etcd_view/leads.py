@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
-from kubelab.views.core.inspection.changes import Change
+from kubelab.explain.readers.stored_fields import Change
 
 READY = (r"\[Ready\]\.status$",)
 REPLICAS = (r"^spec\.replicas$",)

@@ -10,6 +10,7 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.chapters.chapter import ACTION, REPEAT, STEP
 from kubelab.explain.past import read_key_at
+from kubelab.explain.readers.stored_fields import diff_fields, diff_keys
 from kubelab.explain.records.actions import USER_CLIENTS
 from kubelab.explain.records.writers import get_author, get_request
 from kubelab.explain.story import get_story
@@ -21,7 +22,6 @@ from kubelab.views.core.drawing import scrolling
 from kubelab.views.core.drawing.evidence import cite, cite_key, cite_revision, compute
 from kubelab.views.core.drawing.marks import GONE, REFUSED
 from kubelab.views.core.drawing.stand_ins import get_stand_in_name
-from kubelab.views.core.inspection.changes import diff_fields, diff_keys
 from kubelab.views.core.inspection.etcd_journal import (
     NOISE,
     REGISTRY,

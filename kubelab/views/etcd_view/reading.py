@@ -6,9 +6,9 @@ from typing import NamedTuple, TypedDict
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.past import read_key_at
+from kubelab.explain.readers.stored_fields import diff_fields
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.evidence import Fact, cite_key, constant
-from kubelab.views.core.inspection.changes import diff_fields
 from kubelab.views.etcd_view.fields import Field, Version, describe_fields, rank_changes
 
 

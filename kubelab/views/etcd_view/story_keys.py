@@ -10,13 +10,16 @@ from typing import NamedTuple, TypedDict
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.chapters.chapter import STATE
 from kubelab.explain.cut import Cut
+from kubelab.explain.endings.undoings import Undoing, find_undoing
 from kubelab.explain.past import read_key_at
+from kubelab.explain.readers.stored_fields import diff_fields
 from kubelab.explain.records.actions import USER_CLIENTS
+from kubelab.explain.records.last_request import find_last_request
+from kubelab.explain.records.passages import Passage
 from kubelab.explain.story import find_previous_display, get_story
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.evidence import Fact, cite, cite_key, count_events
 from kubelab.views.core.drawing.marks import CHANGED, GONE, NEW
-from kubelab.views.core.inspection.changes import diff_fields
 from kubelab.views.core.inspection.etcd_journal import (
     REGISTRY,
     Entry,
@@ -25,7 +28,6 @@ from kubelab.views.core.inspection.etcd_journal import (
     is_visible,
 )
 from kubelab.views.etcd_view.fields import Field, Version, describe_fields, rank_changes
-from kubelab.views.etcd_view.overwrites import find_overwrite
 from kubelab.views.etcd_view.ownership import narrow_options
 from kubelab.views.etcd_view.summaries import ALLOCATION_KEYS, find_actor
 
@@ -36,6 +38,8 @@ OWNER_ORDER = (
 )  # fmt: skip
 # These only repeat what the EndpointSlices say.
 LEGACY_ENDPOINTS = "/registry/services/endpoints/"
+# Only the user's latest writes are compared with what has become of them.
+MAX_EXAMINED = 20
 
 
 class Opened(NamedTuple):
@@ -162,21 +166,32 @@ class StoryKeys:
         return [one for one in self.list_entries(cut, self.options) if one.type == "write"]
 
     @cached_property
-    def _undoings(self) -> set[Entry]:
-        """The writes that have replaced the user's last update of a key, or created it again."""
-        undoings = set()
-        for key in sorted(self.own):
-            writes = self.writes[key]
-            at = max(index for index, one in enumerate(writes) if self.is_by_user(one))
-            later = writes[at + 1 :]
-            undoings |= {one for one in later if one.get_change(key) == "create"}
-            if overwrite := find_overwrite(self.cluster, key, writes[at], later):
-                undoings.add(overwrite.entry)
+    def last_request(self) -> Passage | None:
+        """The request of the story's last action, if that went to the API server."""
+        return find_last_request(self.cluster, self.story.start, self.event)
+
+    def find_requested_key(self, request: Passage) -> str:
+        name = (
+            request.name if request.kind == "Namespace" else f"{request.namespace}/{request.name}"
+        )
+        return self.journal.find_key(request.kind, name)
+
+    @cached_property
+    def undoings(self) -> dict[str, Undoing | None]:
+        """What has undone the user's last write to each of the latest keys, if anything has."""
+        trace, undoings = self.cluster.trace, dict[str, Undoing | None]()
+        for key in [one for one in self.keys if one in self.own][-MAX_EXAMINED:]:
+            last = next(filter(self.is_by_user, reversed(self.writes[key])))
+            undoings[key] = find_undoing(self.cluster, trace[last.event - 1], key, self.event)
         return undoings
+
+    @cached_property
+    def _answers(self) -> set[int]:
+        return {one.answer.id for one in self.undoings.values() if one}
 
     def is_notable(self, entry: Entry) -> bool:
         """Check for the user's entries, what undoes them, milestones, creations and deletions."""
-        if entry.event in self.told or self.is_by_user(entry) or entry in self._undoings:
+        if entry.event in self.told or self.is_by_user(entry) or entry.event in self._answers:
             return True
         if not self._is_reached(entry):
             return False

@@ -17,9 +17,9 @@ from kubelab.views.core.desk import get_desk
 from kubelab.views.core.inspection.etcd_journal import Entry, get_journal, is_visible
 from kubelab.views.etcd_view.browsing import get_browsing
 from kubelab.views.etcd_view.conflicts import find_conflict
-from kubelab.views.etcd_view.heartbeats import SilentNode, find_silent_node
+from kubelab.views.etcd_view.heartbeats import SilentNode, find_silent_node, find_unnoticed_node
 from kubelab.views.etcd_view.history import MAX_REVISIONS, Write
-from kubelab.views.etcd_view.lost_writes import find_unchanged_key
+from kubelab.views.etcd_view.own_writes import find_unchanged_key
 from kubelab.views.etcd_view.ownership import narrow_options
 from kubelab.views.etcd_view.story_keys import StoryKeys, is_default_scope
 from kubelab.views.etcd_view.summaries import find_actor, name_writer
@@ -145,13 +145,12 @@ class Scene:
         if not is_default_scope(self.options) or self.options.get("owner"):
             return None
         wait = self.cursor.chapter.wait if self.cursor.chapter and self.no_write else None
-        is_awaited = wait and wait.hold and wait.hold.reason == Reason.HEARTBEAT
-        # Until the story's first write, the node's silence is all there is to see. In a task,
-        # finding it is the learner's job.
-        is_quiet = not (self.story.keys or self.cluster.history.hides_causes)
-        if is_awaited or (is_quiet and not self.story.list_own(self.cut)):
+        if wait and wait.hold and wait.hold.reason == Reason.HEARTBEAT:
             return find_silent_node(self.cluster, self.cursor.event)
-        return None
+        # Until the story's first write, the node's silence is all there is to see.
+        if self.story.keys or self.story.list_own(self.cut):
+            return None
+        return find_unnoticed_node(self.cluster, self.cursor.event)
 
     def _list_recent(self, until: int) -> list[Entry]:
         entries = self.journal.iter_entries_before(until, self.options)

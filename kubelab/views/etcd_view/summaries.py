@@ -10,13 +10,13 @@ from kubelab.api.objects import Obj
 from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.explain.past import read_key_at
 from kubelab.explain.readers.milestones import is_well_formed
+from kubelab.explain.readers.stored_fields import Change, diff_fields
 from kubelab.explain.records.actions import is_commanded
 from kubelab.explain.records.writers import get_author, get_decision
 from kubelab.sim.interface.plurals import format_count
 from kubelab.sim.links import get_role
 from kubelab.views.core.drawing.evidence import OPERATIONS, read_field
 from kubelab.views.core.drawing.palette import get_label
-from kubelab.views.core.inspection.changes import Change, diff_fields
 from kubelab.views.core.inspection.etcd_journal import Entry, Journal
 
 # A node's name must stay whole until it is drawn, where it is shortened among the others.

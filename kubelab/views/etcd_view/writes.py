@@ -7,11 +7,11 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.past import read_key_at
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
+from kubelab.explain.readers.stored_fields import diff_fields
 from kubelab.explain.records.writers import get_author, get_request, iter_causes, list_messages
 from kubelab.explain.wording.writes import describe_write
 from kubelab.views.core.drawing.evidence import Fact, cite, cite_key, compute, constant
 from kubelab.views.core.drawing.palette import get_actor
-from kubelab.views.core.inspection.changes import diff_fields
 from kubelab.views.core.inspection.etcd_journal import Entry, Journal, get_journal, is_visible
 from kubelab.views.etcd_view.conflicts import find_conflict
 from kubelab.views.etcd_view.fields import Field, Version, describe_fields, rank_changes

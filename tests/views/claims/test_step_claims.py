@@ -4,8 +4,8 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.explain.past import read_key_at
+from kubelab.explain.readers.stored_fields import diff_fields
 from kubelab.views.architecture_view.steps import get_api_stages, get_step_messages
-from kubelab.views.core.inspection.changes import diff_fields
 from tests.views.claims.test_fault_claims import find_last
 from tests.views.claims.test_story_claims import finish
 from tests.views.core.stepping.test_chapters import assert_tells, get_sentence

@@ -7,7 +7,7 @@ import pytest
 import yaml
 
 from kubelab import Cluster, views
-from kubelab.views.core.inspection.changes import diff_fields, flatten_value
+from kubelab.explain.readers.stored_fields import diff_fields, flatten_value
 from kubelab.views.etcd_view.fields import MAX_FIELDS, Version, describe_fields
 from kubelab.views.etcd_view.yaml_diff import fit_diff
 from tests.support.page import Page

@@ -7,17 +7,18 @@ write. If a controller has copied the value from a template, the search goes on 
 from __future__ import annotations
 
 from itertools import pairwise
-from typing import Protocol, cast
+from typing import cast
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get
 from kubelab.explain.past import read_key_at
 from kubelab.explain.readers.milestones import is_well_formed
+from kubelab.explain.readers.stored_fields import BOOKKEEPING, decode_value, diff_fields
+from kubelab.explain.records.versions import Record, list_versions
 from kubelab.explain.records.writers import get_decision
 from kubelab.sim.records.passages import FieldPath
 from kubelab.sim.records.reason_names import DecisionReason
 from kubelab.sim.records.reasons import Subject
-from kubelab.views.core.inspection.changes import BOOKKEEPING, decode_value, diff_fields
 from kubelab.views.core.inspection.credits import (
     THE_SERVER,
     UNKNOWN,
@@ -36,26 +37,9 @@ from kubelab.views.core.inspection.templates import (
     find_copies,
 )
 
-# A Deployment gets a version for each pod that becomes ready, so its template needs a long reach.
-MAX_TRACED_VERSIONS = 1000
 # The fields of a workload in which its controller reports on an earlier change.
 REPORTS = ("status", "metadata.annotations.deployment.kubernetes.io/")
 RESOURCE_VERSION = ("metadata", "resourceVersion")
-
-
-class Record(Protocol):
-    """One version of a key, as etcd stores it."""
-
-    @property
-    def key(self) -> bytes: ...
-    @property
-    def value(self) -> object: ...
-    @property
-    def version(self) -> int: ...
-    @property
-    def create_revision(self) -> int: ...
-    @property
-    def mod_revision(self) -> int: ...
 
 
 def read_value(record: Record) -> object:
@@ -90,7 +74,7 @@ class Authors:
     ) -> None:
         self._cluster, self._until = cluster, until
         self._key = record.key.decode("utf-8", "replace")
-        self._records = _list_versions(cluster, self._key, record)
+        self._records = list_versions(cluster, self._key, record)
         self._values = [read_value(one) for one in self._records]
         versions = self._values if served is None else [*self._values, served]
         self._lineage = Lineage(versions, get_schema(versions[-1]))
@@ -138,23 +122,6 @@ class Authors:
                 else None
             )
         return self._writes[version]
-
-
-def _list_versions(cluster: ClusterLike, key: str, record: Record) -> list[Record]:
-    """List the versions of a key up to a given one, oldest first, as far as they can be read."""
-    records = [record]
-    while record.version > 1 and len(records) < MAX_TRACED_VERSIONS:
-        try:
-            earlier = read_key_at(cluster, record.mod_revision - 1, key)
-        except ValueError:
-            # The cluster's past begins later, as in one that was reopened.
-            break
-        # A restored etcd uses revisions a second time.
-        expected = record.create_revision, record.version - 1
-        if earlier is None or (earlier.create_revision, earlier.version) != expected:
-            break
-        records.append(record := earlier)
-    return records[::-1]
 
 
 class _Template:
@@ -219,7 +186,7 @@ def _list_template_versions(cluster: ClusterLike, key: str, record: Record) -> l
     """List the last version of a workload with each of its templates, oldest first."""
     records: list[Record] = []
     previous = None
-    for one in _list_versions(cluster, key, record):
+    for one in list_versions(cluster, key, record):
         template = get(read_value(one), *POD_TEMPLATE)
         if records and template == previous:
             records.pop()
@@ -233,7 +200,7 @@ def find_last_edit(cluster: ClusterLike, event: int, key: str) -> int:
     record = read_key_at(cluster, cluster.at(event=event).revision, key)
     if record is None:
         return 0
-    records = _list_versions(cluster, key, record)
+    records = list_versions(cluster, key, record)
     edits = (new for new, old in pairwise(reversed(records)) if _is_edit(old, new))
     edit = next(edits, records[0] if records[0].version == 1 else None)
     entry = get_journal(cluster).by_revision.get(edit.mod_revision) if edit else None

@@ -10,7 +10,6 @@ from enum import Enum, auto
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.etcd_events import changes_keys
 from kubelab.api.objects import get
 from kubelab.explain.readers.milestones import OWN_CONTROLLERS
 from kubelab.explain.records.passages import (
@@ -20,6 +19,7 @@ from kubelab.explain.records.passages import (
     list_request_ids,
     locate_changes,
 )
+from kubelab.explain.records.versions import find_write_event
 from kubelab.explain.records.writers import get_author, get_decision, get_request, iter_causes
 from kubelab.explain.sentences import to_lower
 from kubelab.explain.wording.decisions import describe_actor
@@ -125,16 +125,8 @@ def get_hidden_end(cluster: ClusterLike) -> int:
 
 def find_write(cluster: ClusterLike, key: str, revision: int, until: int) -> Event | None:
     """Return the event that stored a revision of a key, if it can be shown."""
-    try:
-        number = cluster.find_revision_event(revision)
-    except ValueError:
-        return None
-    if not max(cluster.trace.begins, get_hidden_end(cluster)) < number <= until:
-        return None
-    detail = (event := cluster.trace[number - 1]).detail
-    # For a revision that the cluster was opened with, this is merely the first event.
-    is_write = changes_keys(detail) and int(detail["revision"]) == revision
-    return event if is_write and key in (detail.get("keys") or [detail.get("key")]) else None
+    event = find_write_event(cluster, key, revision)
+    return event if event and get_hidden_end(cluster) < event.id <= until else None
 
 
 class Write:

@@ -19,10 +19,10 @@ from kubelab.api import kinds
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.etcd_events import changes_keys
 from kubelab.explain.index import MAX_SCANNED_EVENTS
+from kubelab.explain.readers.stored_fields import Change
 from kubelab.explain.records.writers import get_decision, get_request
 from kubelab.sim.kernel import Event
 from kubelab.sim.running.scans import Scan, resume_scan
-from kubelab.views.core.inspection.changes import Change
 
 # The prefix of the API server's keys, which is the view's default.
 REGISTRY = "/registry/"

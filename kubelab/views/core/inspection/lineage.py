@@ -11,8 +11,8 @@ from typing import NamedTuple
 
 from kubelab.api.schema import openapi
 from kubelab.api.schema.openapi import NO_SCHEMA, Schema
+from kubelab.explain.readers.stored_fields import name_item
 from kubelab.sim.records.passages import FieldPath
-from kubelab.views.core.inspection.changes import name_item
 
 ABSENT = object()
 

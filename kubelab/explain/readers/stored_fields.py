@@ -94,8 +94,23 @@ def flatten_value(kv: Any) -> dict[str, str]:
     return _flatten(decode_value(kv))
 
 
+def align_items(old: list[object], new: list[object]) -> tuple[list[object], list[object]]:
+    """Leave gaps in a list that has only gained or lost items, so that the others do not move."""
+    if len(old) == len(new):
+        return old, new
+    short, long = sorted((old, new), key=len)
+    rest, aligned = short[::-1], list[object]()
+    for item in long:
+        aligned.append(rest.pop() if rest and rest[-1] == item else None)
+    if rest:
+        return old, new
+    return (aligned, new) if short is old else (old, aligned)
+
+
 def _drop_shared(old: object, new: object) -> tuple[object, object]:
     """Leave out the parts that two versions share, which is most of an object."""
+    if isinstance(old, list) and isinstance(new, list):
+        return align_items(old, new)
     if not (isinstance(old, dict) and isinstance(new, dict)):
         return old, new
     before, after = {}, {}

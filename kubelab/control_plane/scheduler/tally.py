@@ -5,11 +5,13 @@ Upstream: FitError's message counts the same reasons, but leaves out the labels,
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from itertools import groupby
 from operator import itemgetter
+from typing import Any
 
 from kubelab.control_plane.scheduler.decision import Decision
+from kubelab.control_plane.scheduler.framework.interface import Status
 from kubelab.sim.tree import Obj
 
 MAX_NAMED_NODES = 2
@@ -27,12 +29,20 @@ def tally_rejections(rejections: Iterable[tuple[Obj, list[str]]]) -> list[Obj]:
     """
     groups: dict[object, tuple[list[Obj], list[str]]] = {}
     for row, nodes in rejections:
-        identity = str([row[name] for name in IDENTIFIERS if name in row])
-        rows, names = groups.setdefault((row["plugin"], row.get("reasons"), identity), ([], []))
+        rows, names = groups.setdefault(get_fault_key(row), ([], []))
         rows.append(row)
         names += nodes
     tally = [_merge(rows, names) for rows, names in groups.values()]
     return sorted(tally, key=lambda one: -one["node_count"])
+
+
+def get_fault_key(row: Mapping[str, Any]) -> object:
+    """Return what the rejections that are counted together have in common."""
+    return row["plugin"], row.get("reasons"), str([row[one] for one in IDENTIFIERS if one in row])
+
+
+def to_rejection(status: Status) -> Obj:
+    return Obj(status.detail, plugin=status.plugin, reasons=tuple(status.reasons))
 
 
 def _merge(rows: list[Obj], names: list[str]) -> Obj:
@@ -52,10 +62,7 @@ def tally_decision(decision: Decision) -> list[Obj]:
     """Return the merged rejections of a decision. There are none if no filter has run."""
     # In a large cluster, long runs of nodes have the same status.
     tally = tally_rejections(
-        (
-            Obj(status.detail, plugin=status.plugin, reasons=tuple(status.reasons)),
-            [node for node, _ in run],
-        )
+        (to_rejection(status), [node for node, _ in run])
         for status, run in groupby(decision.verdicts, itemgetter(1))
         if status is not None
     )

@@ -13,7 +13,7 @@ files, and a mistake to `tests/explain/laws/mistakes.py`. The law "One cause" pl
 lessons' workloads, and expects both to name it.
 
 - `explain/health/clues.py`: The setting behind a root cause, such as a probe's port.
-- `explain/readers/rejections.py`: Why nodes do not fit a pod, also for the scheduler view.
+- `explain/scheduling/obstacles.py`: Why nodes do not fit a pod, and which pods are in its way.
 - `explain/health/doubts.py`: A setting that does harm although no status fails, such as a
   DaemonSet's selector.
 - `explain/traffic/own_requests.py`: Why a program's own request fails.

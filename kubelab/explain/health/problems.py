@@ -28,7 +28,6 @@ from kubelab.explain.health.faults import COMPONENT, Fault
 from kubelab.explain.health.inference import Inference, Stored, get_subject, is_active, is_ready
 from kubelab.explain.past import split_name
 from kubelab.explain.readers import transitions
-from kubelab.explain.readers.affinity import AffinityReader
 from kubelab.explain.readers.milestones import is_well_formed
 from kubelab.explain.readers.rejections import summarize_tally
 from kubelab.explain.records import settings
@@ -38,6 +37,8 @@ from kubelab.explain.records.origins import find_refused_request
 from kubelab.explain.records.outages import Outages
 from kubelab.explain.records.secrets import mask_secrets
 from kubelab.explain.records.settings import Settings
+from kubelab.explain.scheduling.obstacles import read_obstacles
+from kubelab.explain.scheduling.scene import get_owner
 from kubelab.explain.sentences import shorten_message
 from kubelab.sim.interface.plurals import get_natural_sort_key, join_names
 from kubelab.sim.links import get_role
@@ -341,6 +342,7 @@ class Problems:
         self.stored = Stored(store or cluster.at(event=self.event), now_ns)
         self.has_api = "apiserver-1" in cluster.world.components
         self._problems: dict[Subject, Problem | None] = {}
+        self._no_fits: dict[tuple[str, str], str] = {}
 
     @cached_property
     def outages(self) -> Outages:
@@ -737,10 +739,7 @@ class Problems:
             and not self.hides_causes
         ):
             # A task keeps to the scheduler's own message, which names no label, taint or amount.
-            pod, tally = find_subject(self.stored.moment, hold.subject), hold.values["tally"]
-            if pod:
-                tally = AffinityReader(self.stored.moment, pod).complete_tally(tally)
-            nodes = summarize_tally(tally, get(pod, "spec", default=Obj()))
+            nodes = self._describe_no_fit(hold)
             text = f"no node fits {name_subject(hold.subject)}: {nodes}"
             return problem._replace(text=text, brief=f"no node fits: {nodes}")
         if (hold.reason, hold.values.get("code")) == (Reason.RETRY, 500) and not self.hides_causes:
@@ -752,6 +751,17 @@ class Problems:
                 brief=BRIEFS["slow start"], values=Obj(hold.values, is_early=True)
             )
         return problem
+
+    def _describe_no_fit(self, hold: Hold) -> str:
+        pod, tally = find_subject(self.stored.moment, hold.subject), hold.values["tally"]
+        if pod is None:
+            return summarize_tally(tally, Obj())
+        # Finding the holders takes a cycle of the scheduler, which the replicas can share.
+        key = get_owner(pod) or hold.subject.key, str(tally)
+        if key not in self._no_fits:
+            tally = read_obstacles(self.cluster, self.event, pod).complete_tally(tally)
+            self._no_fits[key] = summarize_tally(tally, pod["spec"])
+        return self._no_fits[key]
 
     def _has_quota_room(self, hold: Hold) -> bool:
         """Check whether a quota has refused a request, and would admit it by now."""

@@ -9,7 +9,7 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.amounts import format_amount, format_resource
 from kubelab.api.helpers.nodeaffinity import REQUIRED, parse_node_terms
-from kubelab.api.objects import EMPTY, Obj, get, key_of
+from kubelab.api.objects import Obj, get
 from kubelab.api.selectors import Requirement, compile_selector
 from kubelab.control_plane.scheduler.framework.selectors import AffinityTerm
 from kubelab.control_plane.scheduler.plugins import interpodaffinity, nodeaffinity
@@ -17,10 +17,7 @@ from kubelab.control_plane.scheduler.preemption import obstacles
 from kubelab.control_plane.scheduler.tally import PRE_FILTER
 from kubelab.explain.readers.affinity import AffinityReader
 from kubelab.explain.readers.transitions import explain_unschedulable
-from kubelab.explain.records.holds import list_holds
-from kubelab.sim.interface.plurals import join_names
-from kubelab.sim.records.reason_names import Reason
-from kubelab.sim.records.reasons import Subject
+from kubelab.sim.interface.plurals import format_count, get_natural_sort_key, join_names
 
 # The detail of a `schedule_one` event, or one of the rejections in it.
 Record = Mapping[str, Any]
@@ -41,12 +38,15 @@ FAULTS = {
     "InterPodAffinity": "would break an affinity rule between pods",
     "DynamicResources": "cannot provide the pod's devices",
 }
+# The word between a fault and the pods that cause it, unless it is "beside".
+HOLDER_WORDS = {"NodePorts": "by", "InterPodAffinity": "with", "VolumeRestrictions": "with"}
 # These filters look only at the node, and not at the pods on it.
 NODE_FILTERS = ("NodeName", "NodeUnschedulable", "TaintToleration", "NodeAffinity")
 AGREEMENTS = {"is": "are", "has": "have", "does": "do", "lacks": "lack", "fails": "fail"}
 OPERATORS = {"In": "=", "NotIn": "≠", "Gt": ">", "Lt": "<"}
 # The taints with this prefix stand for the state of a node.
 NODE_STATE = "node.kubernetes.io/"
+HOSTNAME = "kubernetes.io/hostname"
 MAX_SUMMARIZED = 3
 MAX_PEERS = 2
 
@@ -57,7 +57,22 @@ def shorten_key(key: str) -> str:
 
 
 def _describe_fault(rejection: Record, *, in_full: bool = False) -> str:
-    """Say what is wrong with a node, in words that also fit the others with the same fault."""
+    """Say what is wrong with a node, with the causes that `scheduling/obstacles.py` has added."""
+    fault, holders = _describe_verdict(rejection, in_full=in_full), rejection.get("holders")
+    if "held_claim" in rejection:
+        claim = rejection["held_claim"]
+        fault = f"cannot share {f'the ReadWriteOncePod claim {claim}' if claim else 'a disk'}"
+    if "skew" in rejection:
+        return f"{fault}, because {rejection['skew']}"
+    if rejection.get("origin"):
+        fault += f" ({rejection['origin']})"
+    return (
+        f"{fault} {HOLDER_WORDS.get(rejection['plugin'], 'beside')} {holders}" if holders else fault
+    )
+
+
+def _describe_verdict(rejection: Record, *, in_full: bool) -> str:
+    """Put a filter's record into words that also fit the other nodes with the same fault."""
     plugin = rejection["plugin"]
     name_key: Callable[[str], str] = str if in_full else shorten_key
     if plugin == "NodeResourcesFit" and "short" in rejection:
@@ -89,6 +104,35 @@ def _describe_fault(rejection: Record, *, in_full: bool = False) -> str:
     if plugin == "DynamicResources" and "asks" in rejection:
         return f"{{has}} too few devices of the class {rejection['device_class']}"
     return FAULTS.get(plugin, f"{{fails}} the {plugin} filter")
+
+
+def group_rejected_nodes(decision: Record) -> list[tuple[Record, list[str]]]:
+    """Return a rejection for each fault, and its nodes. A name is empty if it was not recorded."""
+    groups: dict[str, tuple[Record, list[str]]] = {}
+    for plugin, count in decision["refused"].items():
+        rows = {name: row for name, row in decision["rejected"].items() if row["plugin"] == plugin}
+        if len(rows) < count:
+            # The record of a large cluster names only the first nodes.
+            groups[plugin] = {"plugin": plugin}, [""] * count
+            continue
+        for name in sorted(rows, key=get_natural_sort_key):
+            _, names = groups.setdefault(describe_fault(rows[name], 1), (rows[name], []))
+            names.append(name)
+    return list(groups.values())
+
+
+def name_nodes(names: list[str]) -> str:
+    is_named = all(names) and len(names) <= 3
+    return join_names(names) if is_named else format_count(len(names), "node")
+
+
+def name_domain(topology_key: str) -> str:
+    return "node" if topology_key == HOSTNAME else shorten_key(topology_key)
+
+
+def format_reasons(reasons: Iterable[str]) -> str:
+    """Join a filter's reasons, as they appear in the FailedScheduling message."""
+    return ", ".join(reason.removeprefix("node(s) ") for reason in reasons)
 
 
 def describe_fault(rejection: Record, count: int) -> str:
@@ -148,12 +192,14 @@ def describe_group(group: Record, spec: Obj, *, names_nodes: bool = False, who: 
 
 
 def summarize_tally(tally: Sequence[Record], spec: Obj) -> str:
-    """Describe the most common faults of the nodes in one clause, and name a single node."""
+    """Describe the main faults of the nodes in one clause, and name a single node."""
+    # The end may be cut off, so the faults that other pods cause come first, as in the view.
+    ranked = sorted(tally, key=lambda group: not (group.get("holders") or group.get("apps")))
     clauses = [
         describe_group(group, spec, who=group["nodes"][0] if len(group["nodes"]) == 1 else "")
-        for group in tally[:MAX_SUMMARIZED]
+        for group in ranked[:MAX_SUMMARIZED]
     ]
-    if rest := sum(group["node_count"] for group in tally[MAX_SUMMARIZED:]):
+    if rest := sum(group["node_count"] for group in ranked[MAX_SUMMARIZED:]):
         clauses.append(f"{rest:,} more {_inflect('{is} ruled out too', rest)}")
     *first, last = clauses
     return f"{', '.join(first)}, and {last}" if first else last
@@ -188,14 +234,13 @@ def _explain_dry_runs(obstacle: Record) -> str:
     return f"without the pods that have {lower}, {' and '.join(clauses)}{others}"
 
 
-def describe_no_fit(cluster: ClusterLike, pod: Obj, record: Record, event: int) -> str:
+def describe_no_fit(cluster: ClusterLike, pod: Obj, record: Record, reader: AffinityReader) -> str:
     """Say why no node fits a pod, from the values of the scheduler's hold or decision.
 
     A task keeps to the message in the pod's status, which names no label, taint or amount.
     """
     if record.get("tally") and not cluster.history.hides_causes:
-        tally = AffinityReader(cluster.at(event=event), pod).complete_tally(record["tally"])
-        return summarize_tally(tally, pod["spec"])
+        return summarize_tally(reader.complete_tally(record["tally"]), pod["spec"])
     return explain_unschedulable(pod)
 
 
@@ -208,16 +253,11 @@ def lacks_only_resources(record: Record) -> bool:
     return bool(shortages) and all(short and "pods" not in short for short in shortages)
 
 
-def describe_no_fit_at(cluster: ClusterLike, pod: Obj, event: int) -> str:
-    """Like `describe_no_fit`, for the scheduler's hold just after an event."""
-    holds = list_holds(cluster, event, Subject("Pod", key_of(pod)))
-    records = (hold.values for hold in holds if hold.reason == Reason.UNSCHEDULABLE)
-    return describe_no_fit(cluster, pod, next(records, EMPTY), event)
-
-
 def _describe_values(group: Record, spec: Obj) -> str:
     """Return what a fault's words leave out of the pod's demand or of the nodes' supply."""
     plugin, reasons = group["plugin"], group.get("reasons", ())
+    if "skew" in group or "held_claim" in group:
+        return ""
     if plugin == "NodeResourcesFit" and "short" in group:
         short = {} if "pods" in group["short"] else group["short"]
         return ", ".join(_describe_supply(*row) for row in short.items())
@@ -239,7 +279,7 @@ def _describe_values(group: Record, spec: Obj) -> str:
     if plugin == "NodeName":
         return str(spec.get("nodeName", ""))
     if plugin in ("NodeAffinity", "VolumeBinding") or plugin not in FAULTS:
-        return ", ".join(reason.removeprefix("node(s) ") for reason in reasons)
+        return format_reasons(reasons)
     return ""
 
 

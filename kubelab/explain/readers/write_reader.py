@@ -149,8 +149,9 @@ class WriteReader:
             return Obj(values | explain_exit(record))
         if transition.kind is MilestoneKind.NO_NODE:
             record = decision.values if decision else EMPTY
+            reader = AffinityReader(cluster.at(event=write.event.id), pod)
             return Obj(
-                faults=describe_no_fit(cluster, pod, record, write.event.id),
+                faults=describe_no_fit(cluster, pod, record, reader),
                 lacks_only_resources=lacks_only_resources(record),
             )
         if transition.kind is MilestoneKind.SCHEDULED and decision:

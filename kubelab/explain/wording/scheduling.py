@@ -8,9 +8,14 @@ from kubelab.api.helpers.amounts import format_resource
 from kubelab.api.objects import get
 from kubelab.control_plane.controllers.nodelifecycle.condition_taints import CORDONED
 from kubelab.explain.captions import Caption, join_sentences
-from kubelab.explain.readers.rejections import Record, describe_fault
+from kubelab.explain.readers.rejections import (
+    Record,
+    describe_fault,
+    group_rejected_nodes,
+    name_nodes,
+)
 from kubelab.explain.sentences import to_upper
-from kubelab.sim.interface.plurals import format_count, get_natural_sort_key, join_names
+from kubelab.sim.interface.plurals import format_count
 
 # Why the filters that are always shown let every node pass.
 PASSES = {
@@ -29,26 +34,6 @@ PREFERENCES = {
 MAX_TITLED_FAULTS = MAX_ADMISSIONS = 2
 # Longer clauses would take the headline to a third line.
 MAX_TITLED_LENGTH = 105
-
-
-def group_rejected_nodes(decision: Record) -> list[tuple[Record, list[str]]]:
-    """Return a rejection for each fault, and its nodes. A name is empty if it was not recorded."""
-    groups: dict[str, tuple[Record, list[str]]] = {}
-    for plugin, count in decision["refused"].items():
-        rows = {name: row for name, row in decision["rejected"].items() if row["plugin"] == plugin}
-        if len(rows) < count:
-            # The record of a large cluster names only the first nodes.
-            groups[plugin] = {"plugin": plugin}, [""] * count
-            continue
-        for name in sorted(rows, key=get_natural_sort_key):
-            _, names = groups.setdefault(describe_fault(rows[name], 1), (rows[name], []))
-            names.append(name)
-    return list(groups.values())
-
-
-def name_nodes(names: list[str]) -> str:
-    is_named = all(names) and len(names) <= 3
-    return join_names(names) if is_named else format_count(len(names), "node")
 
 
 def group_rejections(decision: Record) -> list[tuple[str, str]]:

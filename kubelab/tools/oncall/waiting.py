@@ -8,6 +8,7 @@ Upstream: the PodScheduled condition's message counts the same reasons.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
@@ -22,7 +23,8 @@ from kubelab.control_plane.scheduler.whatif.decide import preview_decision
 from kubelab.explain.health.clues import list_default_requests
 from kubelab.explain.health.inference import Stored, get_message
 from kubelab.explain.readers.affinity import AffinityReader
-from kubelab.explain.readers.rejections import describe_group, explain_no_preemption
+from kubelab.explain.readers.rejections import Record, describe_group, explain_no_preemption
+from kubelab.explain.scheduling.obstacles import read_obstacles
 from kubelab.explain.sentences import join_sentences
 from kubelab.sim.interface.plurals import join_names
 from kubelab.tools.imported.agreement import SchedulerVerdicts, get_unschedulable_message
@@ -62,7 +64,8 @@ def diagnose_pending_pod(cluster: ClusterLike, scheduler: Any, pod: Obj, most: i
         advice = ("The scheduler retries automatically.",)
         return Answer(about, "Schedulable", headline, advice=advice, sure=LIKELY)
     headline = f"{name} has been Pending for {waited}.{_describe_requests(pod)}"
-    reasons = summarize_rejections(decision, pod["spec"], AffinityReader(cluster.moment(), pod))
+    reader = read_obstacles(cluster, len(cluster.trace), pod)
+    reasons = summarize_rejections(decision, pod["spec"], reader)
     notes = (
         *_compare_with_scheduler(pod, decision),
         *_describe_autoscaler_decision(cluster, pod),
@@ -155,7 +158,8 @@ def summarize_rejections(
     decision: Decision, spec: Obj = EMPTY, affinity: AffinityReader | None = None
 ) -> tuple[str, ...]:
     """Return a line for each kind of rejection, most common first. `spec` adds the pod's rules."""
-    tally = [affinity.complete(one) if affinity else one for one in tally_decision(decision)]
+    tally: Sequence[Record] = tally_decision(decision)
+    tally = affinity.complete_tally(tally) if affinity else tally
     if not tally:
         text = decision.message.partition(": ")[2] or decision.message
         return (text.partition(". ")[0].rstrip("."),)

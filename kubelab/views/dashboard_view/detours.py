@@ -24,6 +24,7 @@ from kubelab.explain.readers.milestones import Milestone
 from kubelab.explain.records.actions import REQUEST_VERBS, get_action_log
 from kubelab.explain.records.passages import read_passage
 from kubelab.explain.records.writers import find_request_start, iter_causes
+from kubelab.explain.scheduling.attempts import ATTEMPTS, find_attempt, get_event_pod
 from kubelab.explain.story import Story, find_story_span, get_story
 from kubelab.explain.traffic.packets import list_consequences
 from kubelab.sim.kernel import Event
@@ -45,7 +46,6 @@ from kubelab.views.dashboard_view.tabs import NODE_ROLES, get_clicked_node
 from kubelab.views.request_parts.chapters import PROGRAMS, is_in_request
 from kubelab.views.request_parts.hops import OUTSIDE
 from kubelab.views.scheduler_view.episodes import Attempt, tell_each
-from kubelab.views.scheduler_view.record import ATTEMPTS, find_attempt, get_event_pod
 from kubelab.views.traffic_view import view as traffic
 
 PLACEMENTS = (MilestoneKind.SCHEDULED, MilestoneKind.NO_NODE)

@@ -24,11 +24,11 @@ from kubelab.explain.health.problems import Problems
 from kubelab.explain.past import find_object
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import WORKLOAD_KINDS
-from kubelab.explain.readers.rejections import describe_no_fit_at
 from kubelab.explain.readers.transitions import classify_unscheduled
 from kubelab.explain.records.holds import list_holds
 from kubelab.explain.records.outages import Outages
 from kubelab.explain.records.secrets import mask_secrets
+from kubelab.explain.scheduling.obstacles import describe_no_fit_at
 from kubelab.explain.sentences import shorten_error
 from kubelab.explain.story import Story, get_story, list_stories_since_change
 from kubelab.sim.kernel import Event

@@ -9,7 +9,8 @@ from kubelab.api.helpers.podstatus import is_true
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.explain.chapters.chapter import STEP
 from kubelab.explain.index import index_of
-from kubelab.explain.readers.rejections import describe_no_fit_at
+from kubelab.explain.scheduling.attempts import ATTEMPTS, find_attempt
+from kubelab.explain.scheduling.obstacles import describe_no_fit_at
 from kubelab.explain.sentences import to_upper
 from kubelab.explain.story import find_story_span
 from kubelab.sim.interface.plurals import join_names
@@ -20,7 +21,6 @@ from kubelab.views.core.frames.account import Account
 from kubelab.views.core.frames.words import plural
 from kubelab.views.core.view import View
 from kubelab.views.scheduler_view import queue
-from kubelab.views.scheduler_view.record import ATTEMPTS, find_attempt
 from kubelab.views.scheduler_view.replicas import is_active
 from kubelab.views.scheduler_view.waiting import explain_unqueued
 

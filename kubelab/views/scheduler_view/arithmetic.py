@@ -14,22 +14,13 @@ from kubelab.api.helpers.nodeaffinity import term_matches
 from kubelab.control_plane.scheduler.backend.cache import NodeInfo
 from kubelab.control_plane.scheduler.framework.interface import CycleState
 from kubelab.control_plane.scheduler.framework.pod_info import parse_pod
-from kubelab.control_plane.scheduler.framework.resources import (
-    DEFAULT_CPU_MILLI,
-    DEFAULT_MEMORY_BYTES,
-)
 from kubelab.control_plane.scheduler.plugins import imagelocality, interpodaffinity
 from kubelab.control_plane.scheduler.plugins.balancedallocation import compute_balance_score
 from kubelab.control_plane.scheduler.plugins.podtopologyspread import PodTopologySpread
-from kubelab.explain.readers.rejections import format_selector
+from kubelab.explain.readers.rejections import format_selector, name_domain
+from kubelab.explain.scheduling.leads import DEFAULT_REQUESTS
 from kubelab.views.core.frames.words import plural
 from kubelab.views.scheduler_view.record import DecisionRecord
-from kubelab.views.scheduler_view.requirements import name_domain
-
-DEFAULT_REQUESTS = (
-    f"a missing request counts as {DEFAULT_CPU_MILLI}m "
-    f"or {format_amount('memory', DEFAULT_MEMORY_BYTES)}"
-)
 
 RAW_MEANINGS = {
     "TaintToleration": "untolerated PreferNoSchedule taints",
@@ -50,7 +41,7 @@ def explain_score(record: DecisionRecord, plugin: str, node: str) -> str:
     elif plugin == "NodeResourcesBalancedAllocation" and record.get("usage", node):
         formula = _explain_balance(record, node, raw)
     elif plugin in FORMULAS and record.scene is not None and record.scene.pod is not None:
-        cycle = record.scene.build_cycle(record)
+        cycle = record.scene.build_cycle(record.detail)
         scored = {one.name: one for one in cycle.nodes if one.name in column}
         if node in scored:
             words, result = FORMULAS[plugin](cycle, scored[node], list(scored.values()))

@@ -16,6 +16,8 @@ from kubelab.explain.chapters.chapter import CHAPTER, STATE, STEP
 from kubelab.explain.chapters.outline import WAVE_GAP_NS
 from kubelab.explain.index import index_of
 from kubelab.explain.past import find_object
+from kubelab.explain.scheduling.attempts import ATTEMPTS, find_attempt, get_event_pod
+from kubelab.explain.scheduling.scene import get_owner
 from kubelab.explain.story import find_previous_display, find_story_span, get_story
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Subject
@@ -32,7 +34,6 @@ from kubelab.views.core.view import View
 from kubelab.views.scheduler_view import replicas
 from kubelab.views.scheduler_view.decided import count_steps
 from kubelab.views.scheduler_view.other_apps import is_still_pending
-from kubelab.views.scheduler_view.record import ATTEMPTS, find_attempt, get_event_pod
 from kubelab.views.scheduler_view.shown import find_subject
 
 PREEMPT = "Preempt"
@@ -68,7 +69,7 @@ def _arrives_with_node(cluster: ClusterLike, event: Event) -> bool:
 def _join_replicas(cluster: ClusterLike, event: Event, stages: Stages) -> Stages:
     moment = cluster.at(event=event.id)
     pod = find_object(moment, "Pod", stages.pod)
-    if pod is None or not replicas.get_owner(pod):
+    if pod is None or not get_owner(pod):
         return stages
     start, end = find_story_span(cluster, event.id)
 

@@ -13,6 +13,8 @@ from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_
 from kubelab.control_plane.scheduler.config.configuration import SCORING_STRATEGIES
 from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.explain.past import find_object
+from kubelab.explain.readers.rejections import HOSTNAME
+from kubelab.explain.scheduling.attempts import is_decision
 from kubelab.views.comparing import sweeps
 from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of
 from kubelab.views.core.controls import pod_edits
@@ -29,8 +31,6 @@ from kubelab.views.scheduler_view.drawing import MENU_WIDTH, locate_control
 from kubelab.views.scheduler_view.needs import list_fix_commands
 from kubelab.views.scheduler_view.nodes import Scene
 from kubelab.views.scheduler_view.preview import MAX_REPLICAS, load_decision
-from kubelab.views.scheduler_view.record import is_decision
-from kubelab.views.scheduler_view.requirements import HOSTNAME
 from kubelab.views.scheduler_view.rows import MAX_ROWS
 
 CPU_STEP_MILLI, MEMORY_STEP_MIB, PRIORITY_STEP = 100, 256, 100

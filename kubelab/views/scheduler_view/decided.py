@@ -8,6 +8,7 @@ the nodes as they were when the decision was made.
 from __future__ import annotations
 
 from collections import Counter
+from functools import partial
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
@@ -19,6 +20,12 @@ from kubelab.control_plane.scheduler.plugins.interpodaffinity import REASON_ANTI
 from kubelab.explain.health.problems import Problems
 from kubelab.explain.index import index_of
 from kubelab.explain.readers.rejections import explain_no_preemption
+from kubelab.explain.scheduling.admissions import explain_admissions
+from kubelab.explain.scheduling.attempts import get_event_pod, is_decision
+from kubelab.explain.scheduling.leads import DEFAULT_REQUESTS, measure_lead
+from kubelab.explain.scheduling.outcome import explain_outcome
+from kubelab.explain.scheduling.scene import RESOURCES, is_old_revision
+from kubelab.explain.scheduling.victims import explain_victims
 from kubelab.explain.sentences import to_upper
 from kubelab.explain.story import find_story_span
 from kubelab.explain.wording.scheduling import describe_failure, describe_filtering, explain_pass
@@ -28,12 +35,9 @@ from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.evidence import Fact, compute
 from kubelab.views.scheduler_view import needs, preview, queue, replicas, rollout
-from kubelab.views.scheduler_view.admissions import explain_admissions
-from kubelab.views.scheduler_view.arithmetic import DEFAULT_REQUESTS, name_fit_strategy
+from kubelab.views.scheduler_view.arithmetic import name_fit_strategy
 from kubelab.views.scheduler_view.bars import Frame
-from kubelab.views.scheduler_view.causes import explain_outcome
 from kubelab.views.scheduler_view.nodes import (
-    RESOURCES,
     Scene,
     describe_group,
     describe_node,
@@ -42,7 +46,6 @@ from kubelab.views.scheduler_view.nodes import (
 )
 from kubelab.views.scheduler_view.preemption import (
     describe_preemption,
-    explain_victims,
     find_story_preemption,
     summarize_preemptions,
 )
@@ -50,13 +53,12 @@ from kubelab.views.scheduler_view.record import (
     DecisionRecord,
     describe_removal,
     find_preemptions,
-    get_event_pod,
-    is_decision,
     load_record,
 )
 from kubelab.views.scheduler_view.rows import MAX_ROWS, NodeGroup
 from kubelab.views.scheduler_view.shown import Shown
 from kubelab.views.scheduler_view.surprises import find_surprise
+from kubelab.views.scheduler_view.table import name_score
 
 # The column heading of each filter, and the question that it asks about a node.
 FILTERS = {
@@ -96,8 +98,9 @@ def describe_decided(
     if not data["done"]:
         return data
     if record.cause is None:
-        cause = explain_outcome(scene, record, data["points"])
-        record.cause = cause.to_frame() if cause else {}
+        cause = explain_outcome(scene, record.detail, partial(name_score, data["points"]))
+        factors = [one._asdict() for one in cause.factors] if cause else []
+        record.cause = {**cause._asdict(), "factors": factors} if cause else {}
     data["cause"] = record.cause or None
     data |= _describe_preemption_cause(cluster, record, eviction, data)
     if not shown.pod or shown.pod["metadata"].get("deletionTimestamp"):
@@ -138,9 +141,11 @@ def _describe_preemption_cause(
         event = record.event if data["next"] == ("", "") else None
     else:
         event = own[-1] if own and record.get("unchecked") == NOMINATED else eviction
-    if event is None or cluster.history.hides_causes:
+    if event is None:
         return {}
-    return {"victim_cause": explain_victims(cluster, load_record(cluster, event.id))}
+    preemption = load_record(cluster, event.id)
+    preemption.scene = preemption.scene or Scene(cluster, event.id, event.detail["pod"])
+    return {"victim_cause": explain_victims(preemption.scene, preemption.detail)}
 
 
 def _describe_waits(
@@ -228,7 +233,7 @@ def describe_decision(scene: Scene, record: DecisionRecord, part: int | None) ->
     requests = {name: record.cite("requests", index) for name, index in RESOURCES.items()}
     resource = _choose_resource(record)
     following = steps[len(shown)] if len(shown) < len(steps) else ("", "")
-    stage, admissions = None, explain_admissions(scene, record)
+    stage, admissions = None, explain_admissions(scene, record.detail)
     if shown[-1][0] == "filter" and following == ("end", ""):
         stage = describe_filtering(scene.complete(record), list(admissions.values()))
     elif shown[-1][0] == "end" and not (record.get("feasible") or record.get("victims")):
@@ -296,10 +301,8 @@ def _cite_points(record: DecisionRecord, plugin: str, node: str) -> Fact:
 
 def _compare_scores(record: DecisionRecord) -> dict[str, Any]:
     """Find the plugins whose scores differ between any of the nodes, and explain the lead."""
-    scores, totals = record.get("scores"), record.get("totals")
-    ranking = sorted(totals, key=lambda name: (name != record.get("node"), -totals[name]))
-    best, rival = ranking[0], ranking[min(1, len(ranking) - 1)]
-    tied = [name for name in ranking[1:] if totals[name] == totals[best]]
+    scores, lead = record.get("scores"), measure_lead(record.detail)
+    best, rival = lead.best, lead.rival
     ranges = {}
     for plugin, column in scores.items():
         points = [normalized * weight for _, normalized, weight in column.values()]
@@ -319,7 +322,7 @@ def _compare_scores(record: DecisionRecord) -> dict[str, Any]:
         key=lambda one: (len(one), one[0].startswith("NodeResources"), list(scores).index(one[0]))
     )
     equal = [_cite_points(record, plugin, best) for plugin in scores if plugin not in differing]
-    return {
+    points = {
         "columns": [
             {"plugins": plugins, "weight": record.cite("scores", plugins[0], best, 2)}
             for plugins in columns
@@ -328,12 +331,13 @@ def _compare_scores(record: DecisionRecord) -> dict[str, Any]:
         "fit_rewards": name_fit_strategy(record, [best, rival]),
         "best": best,
         "rival": rival,
-        "tied": compute("count", *(record.cite("totals", name) for name in tied)),
-        # An old decision in a large cluster lists only its best nodes.
-        "more_may_tie": len(tied) + 1 == len(totals) < record.get("feasible"),
+        "tied": compute("count", *(record.cite("totals", name) for name in lead.tied)),
         "lead": compute("difference", record.cite("totals", best), record.cite("totals", rival)),
         "gaps": {plugin: gaps[plugin] for plugin in differing if gaps[plugin]["value"]},
+        "decisive_plugin": lead.decisive_plugin,
     }
+    name = partial(name_score, points)
+    return points | {"summary": lead.describe(name), "gap_list": lead.list_gaps(name)}
 
 
 def describe_row(
@@ -447,8 +451,7 @@ def _is_behind_old_pod(scene: Scene, data: Frame) -> bool:
     holders = {key for one in get(data, "cause", "factors") or () for key in one["pods"]}
     pods = (pod for pods in scene.pods.values() for pod in pods if key_of(pod) in holders)
     return any(
-        scene.pod and replicas.is_active(pod) and replicas.is_old_revision(pod, scene.pod)
-        for pod in pods
+        scene.pod and replicas.is_active(pod) and is_old_revision(pod, scene.pod) for pod in pods
     )
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from kubelab.explain.scheduling.leads import DEFAULT_REQUESTS
 from kubelab.sim.interface.plurals import join_names
 from kubelab.views.core.drawing import chips
 from kubelab.views.core.drawing.diagram import (
@@ -18,7 +19,6 @@ from kubelab.views.core.drawing.fonts import measure_text, shorten_name, wrap_te
 from kubelab.views.core.drawing.picture import GROUND, HEIGHT, STACK_BELOW, Picture, draw_rect
 from kubelab.views.core.frames.words import plural
 from kubelab.views.scheduler_view import queue
-from kubelab.views.scheduler_view.arithmetic import DEFAULT_REQUESTS
 from kubelab.views.scheduler_view.bars import Frame, has_replicas
 from kubelab.views.scheduler_view.placement import BINDING
 from kubelab.views.scheduler_view.table import add_table

@@ -8,6 +8,7 @@ from typing import NamedTuple
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.chapters.chapter import STEP
 from kubelab.explain.index import index_of
+from kubelab.explain.scheduling.attempts import ATTEMPTS, find_attempt, get_event_pod
 from kubelab.explain.story import find_previous_display, find_story_span
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Subject
@@ -17,7 +18,6 @@ from kubelab.views.core.stepping.by_stage import EPISODE_GAP_NS
 from kubelab.views.core.stepping.episodes import Episode
 from kubelab.views.core.view import View
 from kubelab.views.scheduler_view.other_apps import list_other_apps
-from kubelab.views.scheduler_view.record import ATTEMPTS, find_attempt, get_event_pod
 
 NOUN = "decision"
 

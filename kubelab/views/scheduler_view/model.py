@@ -9,6 +9,8 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import get, key_of
 from kubelab.explain.past import find_object
+from kubelab.explain.scheduling.attempts import ATTEMPTS, get_event_pod
+from kubelab.explain.scheduling.scene import RESOURCES, get_owner, is_old_revision
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reason_names import DecisionReason
 from kubelab.sim.records.reasons import get_reason
@@ -19,16 +21,9 @@ from kubelab.views.core.stepping.stop_filter import StatefulFilter
 from kubelab.views.scheduler_view import preview, queue, replicas
 from kubelab.views.scheduler_view.bars import Frame
 from kubelab.views.scheduler_view.decided import describe_decided, describe_outcome, describe_row
-from kubelab.views.scheduler_view.nodes import (
-    RESOURCES,
-    Scene,
-)
+from kubelab.views.scheduler_view.nodes import Scene
 from kubelab.views.scheduler_view.other_apps import list_other_apps
 from kubelab.views.scheduler_view.previewed import describe_previewed
-from kubelab.views.scheduler_view.record import (
-    ATTEMPTS,
-    get_event_pod,
-)
 from kubelab.views.scheduler_view.rows import choose_rows, group_nodes
 from kubelab.views.scheduler_view.shown import Shown, choose_shown
 from kubelab.views.scheduler_view.subject import find_app
@@ -104,10 +99,10 @@ def _list_old_pods(scene: Scene, data: Frame) -> list[str]:
     """Return the keys of the pods that a rollout has yet to replace."""
     if data["stall"]:
         return list(data["stall"]["old"])
-    if not (scene.pod and replicas.get_owner(scene.pod)) or data.get("what_if"):
+    if not (scene.pod and get_owner(scene.pod)) or data.get("what_if"):
         return []
     drawn = (pod for row in data["rows"] for pod in scene.pods.get(row["name"], ()))
-    return [key_of(pod) for pod in drawn if replicas.is_old_revision(pod, scene.pod)]
+    return [key_of(pod) for pod in drawn if is_old_revision(pod, scene.pod)]
 
 
 def _start_frame(

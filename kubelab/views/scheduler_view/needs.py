@@ -17,14 +17,15 @@ from kubelab.control_plane.scheduler.whatif.closest_miss import (
     needs_larger_node,
 )
 from kubelab.explain.past import find_object
+from kubelab.explain.scheduling.attempts import find_attempt
+from kubelab.explain.scheduling.scene import MAX_SEARCHED_NODES, is_old_revision
 from kubelab.sim.interface.plurals import get_natural_sort_key, join_names
 from kubelab.sim.kernel import Event
 from kubelab.views.core.controls.control import Refused
 from kubelab.views.core.controls.pod_edits import find_workload
 from kubelab.views.core.controls.rehearsal import Rehearsal, rehearse, run_to_end
 from kubelab.views.scheduler_view.queue import find_obstacle
-from kubelab.views.scheduler_view.record import find_attempt
-from kubelab.views.scheduler_view.replicas import is_active, is_old_revision
+from kubelab.views.scheduler_view.replicas import is_active
 from kubelab.views.scheduler_view.rollout import (
     has_starting_replicas,
     list_app_pods,
@@ -32,8 +33,6 @@ from kubelab.views.scheduler_view.rollout import (
 )
 
 MAX_CLOSEST_NODES = 3
-# In a larger cluster, the search for the smallest change would make a step too slow.
-MAX_SEARCHED_NODES = 200
 # The same goes for the rehearsal of a change to an app with more pods.
 MAX_REHEARSED_PODS = 20
 RESOURCES_PLUGIN = "NodeResourcesFit"

@@ -6,75 +6,48 @@ from collections.abc import Mapping, Sequence
 from copy import copy
 from typing import Any
 
-from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.amounts import format_amount, format_resource
 from kubelab.api.helpers.podresources import get_pod_requests, parse_amounts, to_node_units
-from kubelab.api.objects import Obj, get, key_of, labels_of, name_of
+from kubelab.api.objects import Obj, get, key_of, labels_of
 from kubelab.control_plane.controllers.nodelifecycle.condition_taints import CORDONED
 from kubelab.control_plane.scheduler.backend.cache import ZONE_LABELS
-from kubelab.control_plane.scheduler.framework.interface import CycleState
-from kubelab.control_plane.scheduler.framework.profile import (
-    DEFAULT_NAME,
-    Profile,
-    get_default_points,
-)
-from kubelab.control_plane.scheduler.whatif.rejections import build_snapshot_cycle
 from kubelab.explain.cut import Cut
-from kubelab.explain.index import index_of
-from kubelab.explain.past import find_object
 from kubelab.explain.readers.affinity import AffinityReader
 from kubelab.explain.readers.rejections import (
     MAX_PEERS,
     describe_fault,
     format_node_terms,
+    format_reasons,
     format_selector,
+    name_domain,
     name_namespaces,
     shorten_key,
 )
+from kubelab.explain.scheduling.attempts import find_attempt
+from kubelab.explain.scheduling.scene import RESOURCES, SchedulingScene
 from kubelab.sim.interface.plurals import get_natural_sort_key, join_names
 from kubelab.views.core.drawing.evidence import Fact, cite_object, compute, constant, read_field
 from kubelab.views.core.frames.words import plural
-from kubelab.views.scheduler_view.record import DecisionRecord, find_attempt, get_event_pod
+from kubelab.views.scheduler_view.record import DecisionRecord
 from kubelab.views.scheduler_view.replicas import name_app
-from kubelab.views.scheduler_view.requirements import Requirements, name_domain, read_requirements
-
-# The position of each resource in a decision's `requests`. Its `usage` has two numbers for each.
-RESOURCES = {"cpu": 0, "memory": 1}
+from kubelab.views.scheduler_view.requirements import Requirements, read_requirements
 
 
-class Scene:
-    """The nodes and their pods after an event, not counting the pod that is being scheduled."""
+class Scene(SchedulingScene):
+    """A scene with what the picture needs besides: the pod's requirements, budgets and drafts."""
 
     def __init__(self, cluster: ClusterLike, event: int, pod: str, cut: Cut | None = None) -> None:
-        moment, self._cluster = (cut or Cut(event)).read_store(cluster), cluster
-        self.event, self.hides_causes = event, cluster.history.hides_causes
-        self.nodes: dict[str, Obj] = {name_of(node): node for node in moment.list("Node")}
+        store = cut.read_store(cluster) if cut else None
+        super().__init__(cluster, event, pod, store)
+        moment = store or self.moment
         self.names = sorted(self.nodes, key=get_natural_sort_key)
-        self.pod = find_object(moment, "Pod", pod) if pod else None
         self.requirements = read_requirements(moment, self.pod, event)
         self.budgets: list[Obj] = moment.list("PodDisruptionBudget")
         # The results of `describe_usage`, which all steps of a decision share.
         self.usage: dict[tuple[str, str], dict[str, Any]] = {}
         # The keys of the pods that exist only in a preview.
         self.drafts: set[str] = set()
-        self.pods: dict[str, list[Obj]] = {}
-        self._unplaced: list[Obj] = []
-        for other in moment.list("Pod"):
-            if key_of(other) == pod or get(other, "status", "phase") in ("Succeeded", "Failed"):
-                continue
-            node = other["spec"].get("nodeName")
-            if not (node or cut) and (attempt := find_attempt(cluster, key_of(other), event)):
-                # A pod takes up room on its node before the binding is stored.
-                node = attempt.detail.get("node")
-            if node:
-                self.pods.setdefault(node, []).append(other)
-            else:
-                self._unplaced.append(other)
-
-    @property
-    def moment(self) -> SnapshotLike:
-        """The stored objects. A snapshot that was kept would not survive a compaction."""
-        return self._cluster.at(event=self.event)
 
     def with_pod(self, pod: Obj, earlier: Sequence[tuple[str, Obj]] = ()) -> Scene:
         """Return the same nodes with a draft of the pod, and its earlier replicas on them."""
@@ -88,35 +61,12 @@ class Scene:
             need["facts"] = [constant(need["text"])]
         return scene
 
-    def build_cycle(self, record: DecisionRecord) -> CycleState:
-        """Build a cycle for the pod, with the built-in plugins configured as in a decision."""
-        assert self.pod is not None
-        profile = Profile(DEFAULT_NAME, get_default_points(), record.get("plugin_args"))
-        pods = [pod for pods in self.pods.values() for pod in pods]
-        return build_snapshot_cycle(profile, self.moment, self.pod, self.locate_pods(), pods)
-
     def has_decision(self, pod: Obj) -> bool:
         """Check whether one of the user's pods got its node in a recorded attempt."""
         cluster, key = self._cluster, key_of(pod)
         if key in self.drafts or key.startswith("kube-system/"):
             return False
         return find_attempt(cluster, key, self.event) is not None
-
-    def is_still_unseen(self, pod: Obj) -> bool:
-        """Check whether the scheduler hears of a stored pod only after the scene's event."""
-        events = index_of(self._cluster, "scheduling", get_event_pod).ids.get(key_of(pod))
-        if not events or events[0] <= self.event:
-            return False
-        # A higher revision belongs to a later pod of the same name.
-        revision = self._cluster.trace[events[0] - 1].detail.get("revision")
-        return 0 < int(revision or 0) <= int(pod["metadata"]["resourceVersion"])
-
-    def get_allocatable(self, node: str) -> dict[str, int]:
-        return to_node_units(parse_amounts(get(self.nodes.get(node), "status", "allocatable")))
-
-    def locate_pods(self) -> dict[str, str]:
-        """Return the node of each pod."""
-        return {key_of(pod): node for node, pods in self.pods.items() for pod in pods}
 
     def complete(self, record: DecisionRecord) -> Mapping[str, Any]:
         """Return a decision's detail, with the pods and namespaces behind its affinity rules."""
@@ -126,18 +76,6 @@ class Scene:
             reader = AffinityReader(self.moment, self.pod, self.locate_pods())
             record.completed = reader.complete_decision(record.detail)
         return record.completed
-
-    def list_nominees(self, node: str) -> list[str]:
-        """Name the pods that have preempted others on a node, and that this pod must yield to."""
-        priority, names = get(self.pod, "spec", "priority", default=0), []
-        for other in self._unplaced:
-            # The scheduler knows of a nomination before it is stored.
-            attempt = find_attempt(self._cluster, key_of(other), self.event)
-            nominated = attempt.detail.get("nominated") if attempt else None
-            if node == (nominated or get(other, "status", "nominatedNodeName")):
-                if other["spec"].get("priority", 0) >= priority:
-                    names.append(name_of(other))
-        return names
 
     def cite(self, obj: Obj, *path: str | int) -> Fact:
         """Cite a field of one of the scene's nodes or pods."""
@@ -315,11 +253,6 @@ def _explain_shortage(resource: str, numbers: Mapping[str, int]) -> str:
     requested = format_amount(resource, numbers["of"] - numbers["free"])
     capacity, wanted = format_resource(resource, numbers["of"]), numbers["asks"]
     return f"has {requested} of {capacity} requested, no room for {format_amount(resource, wanted)}"
-
-
-def format_reasons(reasons: list[str]) -> str:
-    """Join a filter's reasons, as they appear in the FailedScheduling message."""
-    return ", ".join(reason.removeprefix("node(s) ") for reason in reasons)
 
 
 def _is_replica(pod: Obj, other: Obj) -> bool:

@@ -10,6 +10,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.endings.comparison import is_system
 from kubelab.explain.index import index_of
 from kubelab.explain.past import find_object
+from kubelab.explain.scheduling.attempts import ATTEMPTS, find_attempt, get_event_pod
 from kubelab.explain.story import find_previous_display, find_story_span, get_story
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Subject
@@ -19,12 +20,7 @@ from kubelab.views.core.drawing.chips import Chip
 from kubelab.views.core.drawing.evidence import cite, constant
 from kubelab.views.core.drawing.workload_colors import get_workload_colors
 from kubelab.views.core.frames.words import plural
-from kubelab.views.scheduler_view.record import (
-    ATTEMPTS,
-    describe_removal,
-    find_attempt,
-    get_event_pod,
-)
+from kubelab.views.scheduler_view.record import describe_removal
 
 
 def is_still_pending(cluster: ClusterLike, pod: str, since: int, until: int) -> bool:

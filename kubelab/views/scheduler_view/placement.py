@@ -11,34 +11,8 @@ from kubelab.explain.sentences import to_upper
 from kubelab.sim.interface.plurals import get_natural_sort_key, join_names
 from kubelab.views.core.frames.words import plural
 from kubelab.views.scheduler_view.bars import Frame
-from kubelab.views.scheduler_view.causes import describe_tie
-from kubelab.views.scheduler_view.table import describe_plugin
 
 BINDING = "Binding only asks the API server to set spec.nodeName, and starts nothing."
-
-
-def list_gaps(points: Frame) -> str:
-    gaps = sorted(points["gaps"].items(), key=lambda entry: -entry[1]["value"])
-    parts = [f"{describe_plugin(points, name)[0]} {gap['value']:+}" for name, gap in gaps]
-    return ", ".join(parts).replace(" -", " −")
-
-
-def explain_lead(points: Frame) -> str:
-    """Explain the difference between the best node and the runner-up."""
-    best, rival, lead = points["best"], points["rival"], points["lead"]["value"]
-    if not lead:
-        return f"{describe_tie(points)}, and ties are broken at random."
-    relation = "leads" if lead > 0 else "trails"
-    return f"{best} {relation} {rival} by {abs(lead)}: {list_gaps(points)}."
-
-
-def find_decisive_plugin(data: Frame) -> str:
-    """Return the plugin that gave the winner most of its lead, if it has one."""
-    points = data["points"]
-    if not points or points["lead"]["value"] <= 0:
-        return ""
-    plugins: list[str] = [row["plugin"] for row in data["scale"] if row["plugin"] in points["gaps"]]
-    return max(plugins, key=lambda name: points["gaps"][name]["value"])
 
 
 def get_cause(data: Frame) -> str:
@@ -47,7 +21,7 @@ def get_cause(data: Frame) -> str:
         return str(data["cause"]["text"])
     if data.get("victim_cause") and data["unchecked"] == NOMINATED:
         return str(data["victim_cause"]["text"])
-    return explain_lead(data["points"]) if data["points"] else ""
+    return str(data["points"]["summary"]) if data["points"] else ""
 
 
 def _explain_choice(data: Frame) -> str:
@@ -64,12 +38,7 @@ def _explain_choice(data: Frame) -> str:
         elif data["all"] < data["total"]:
             reason = "needs no score, because the pod can run nowhere else"
         return f"For {pod}, {winner} {reason}."
-    earlier = (one for one in data["replicas"] if one["state"] == "placed" and not one["is_shown"])
-    counts, rival = Counter(one["node"] for one in earlier), points["rival"]
-    if find_decisive_plugin(data) == "PodTopologySpread" and counts[winner] < counts[rival]:
-        reason = f"had fewer of these pods than {rival}"
-        return f"For {pod}, {winner} wins because it {reason}: {list_gaps(points)}."
-    return f"For {pod}, {explain_lead(points)}"
+    return f"For {pod}, {points['summary']}"
 
 
 def describe_draft(data: Frame) -> str:

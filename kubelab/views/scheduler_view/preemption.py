@@ -5,7 +5,6 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import get
 from kubelab.control_plane.scheduler.decision import MAX_TRIMMED_NODES
 from kubelab.control_plane.scheduler.framework.pod_info import parse_pod
 from kubelab.control_plane.scheduler.preemption.select_victims import (
@@ -13,21 +12,14 @@ from kubelab.control_plane.scheduler.preemption.select_victims import (
     NO_VICTIMS,
     DisruptionBudget,
 )
-from kubelab.explain.sentences import to_upper
+from kubelab.explain.readers.rejections import format_reasons
 from kubelab.explain.story import get_story
 from kubelab.explain.wording.preemptions import find_preemption
 from kubelab.sim.interface.plurals import get_natural_sort_key, join_names
 from kubelab.sim.kernel import Event
 from kubelab.views.core.drawing.evidence import cite, compute, constant
 from kubelab.views.core.frames.words import plural
-from kubelab.views.scheduler_view.bars import Frame
-from kubelab.views.scheduler_view.causes import name_pods
-from kubelab.views.scheduler_view.nodes import (
-    Scene,
-    describe_node,
-    explain_rejection,
-    format_reasons,
-)
+from kubelab.views.scheduler_view.nodes import Scene, describe_node, explain_rejection
 from kubelab.views.scheduler_view.record import DecisionRecord, find_preemptions
 
 MAX_ROWS = 5
@@ -39,14 +31,6 @@ LOSSES = {
     "victim_count": "loses: it has more victims",
     "start_time": "loses: its victims have run for longer",
     "": "ties with the chosen node, which was found first",
-}
-# Why the closest rival lost, by the first criterion in which it differs.
-COMPARISONS = {
-    "highest_priority": "{rival} would lose {pods}, with the higher priority {priority}",
-    "priority_sum": "{rival} would lose {pods}, whose priorities add up to more",
-    "victim_count": "{rival} would lose more pods ({pods})",
-    "start_time": "{rival} would lose {pods}, which started earlier",
-    "chance": "{rival} would have cost the same and chance decided",
 }
 
 
@@ -105,59 +89,13 @@ def find_story_preemption(cluster: ClusterLike, decision: Event) -> tuple[str, E
     if not (preemption and app in preemption.apps):
         return "", None
     own = [one for one in preemption.victims if (one.workload or one.name) == app]
+    has_preempted = find_preemptions(cluster, decision.detail["pod"], decision.id)
+    if not (own or has_preempted or decision.detail.get("node")):
+        # The victims have made room for other replicas, and do not explain why this one has none.
+        return preemption.describe(), None
     last = next(one.decision for one in [*preemption.victims, *own][::-1] if one.decision)
     events = find_preemptions(cluster, last.subject.key, decision.id)
     return preemption.describe(), events[-1] if events else None
-
-
-def explain_victims(cluster: ClusterLike, record: DecisionRecord) -> Frame | None:
-    """Say why a preemption chose its victims and its node, and return the pods that decided."""
-    node, candidates = record.get("nominated"), record.get("preemption", "candidates") or {}
-    if node not in candidates:
-        # A custom PostFilter plugin records only its victims.
-        return None
-    scene = record.scene = record.scene or Scene(cluster, record.event.id, record.get("pod"))
-    chosen = candidates[node]
-    victims, priority = name_pods(scene, chosen["victims"]), max(chosen["victims"].values())
-    who = (
-        f"{victims} (priority {'at most ' * (len(set(chosen['victims'].values())) > 1)}{priority})"
-    )
-    place = {"node": node, "victims": list(chosen["victims"])}
-    if spared := record.get("preemption", "spared"):
-        budgets = list(dict.fromkeys(name for names in spared.values() for name in names))
-        text = (
-            f"PodDisruptionBudget {join_names(budgets)} spared {name_pods(scene, spared)}, "
-            f"so {who} had to leave {node} instead."
-        )
-        cause = {"criterion": "budget", "text": text, "pods": list(spared), "budgets": budgets}
-        return cause | place
-    # If a budget has spared no pod, a node that would violate one would have lost anyway.
-    rivals = [name for name, one in candidates.items() if one["loses_by"] != "violations"]
-    rival = next((name for name in rivals if name != node), None)
-    criterion, pods = "priority", list(chosen["victims"])
-    if rival is None:
-        own = get(scene.pod, "spec", "priority", default=0)
-        why = f"{record.get('pod').rpartition('/')[2]} has priority {own}"
-        if len(candidates) > 1:
-            why += ", and no other node had cheaper victims"
-        elif record.get("looked") == 1 < record.get("total"):
-            why += " and is tied to that node"
-        elif record.get("total") > 1:
-            # Another node may have plenty of room, but fail a filter that no eviction can change.
-            why += ", and evictions would help on no other node"
-    else:
-        others = candidates[rival]["victims"]
-        criterion, pods = candidates[rival]["loses_by"] or "chance", list(others)
-        if criterion == "priority_sum" and len(others) > len(chosen["victims"]):
-            # Each victim adds a large constant to the sum, so it is their number that counts.
-            criterion = "victim_count"
-        names, highest = name_pods(scene, pods), max(others.values())
-        why = COMPARISONS[criterion].format(rival=rival, pods=names, priority=highest)
-        pods = [] if criterion == "chance" else pods
-    text = f"{to_upper(who)} had to leave {node}, because {why}."
-    if chosen["violations"]:
-        text = f"{text[:-1]}. Preemption breaks a PodDisruptionBudget if it has no other choice."
-    return {"criterion": criterion, "text": text, "pods": pods, "budgets": [], **place}
 
 
 def _find_protected(scene: Scene, node: str) -> dict[str, str]:

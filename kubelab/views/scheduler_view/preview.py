@@ -23,17 +23,13 @@ from kubelab.control_plane.scheduler.narration import describe_requests
 from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.control_plane.scheduler.whatif.decide import is_running, preview_pod
 from kubelab.explain.past import find_object
+from kubelab.explain.scheduling.attempts import find_decision
 from kubelab.sim.kernel import Event
 from kubelab.views.core.controls.pod_edits import find_workload
 from kubelab.views.scheduler_view import replicas, rollout
 from kubelab.views.scheduler_view.draft import Changes, edit_pod, starts_rollout
 from kubelab.views.scheduler_view.nodes import Scene
-from kubelab.views.scheduler_view.record import (
-    DecisionRecord,
-    build_full_detail,
-    find_decision,
-    load_record,
-)
+from kubelab.views.scheduler_view.record import DecisionRecord, build_full_detail, load_record
 
 # How long a stored change takes to reach the scheduler, and a new scheduler to fill its caches.
 WATCH_SECONDS, START_SECONDS = 0.02, 5

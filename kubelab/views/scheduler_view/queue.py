@@ -21,6 +21,7 @@ from kubelab.explain.index import index_of
 from kubelab.explain.past import find_object
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.records.outages import Outages
+from kubelab.explain.scheduling.attempts import find_attempt
 from kubelab.explain.sentences import to_lower
 from kubelab.explain.story import get_story
 from kubelab.explain.wording.titles import describe_reason
@@ -28,7 +29,6 @@ from kubelab.sim.kernel import Event
 from kubelab.sim.records.reason_names import DecisionReason
 from kubelab.sim.records.reasons import get_reason
 from kubelab.views.core.arguments import format_missing_pod
-from kubelab.views.scheduler_view.record import find_attempt
 
 # The number of events to search for pods that were requeued.
 LOOK_BACK = 5_000

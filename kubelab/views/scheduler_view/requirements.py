@@ -12,10 +12,9 @@ from kubelab.control_plane.scheduler.backend.cache import ZONE_LABELS
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_pod
 from kubelab.control_plane.scheduler.framework.selectors import Selector, selector_matches
 from kubelab.explain.past import find_object
-from kubelab.explain.readers.rejections import format_selector, shorten_key
+from kubelab.explain.readers.rejections import HOSTNAME, format_selector, name_domain, shorten_key
 from kubelab.views.core.drawing.evidence import Fact, cite_object
 
-HOSTNAME = "kubernetes.io/hostname"
 # Admission adds these tolerations to every pod.
 SPREAD_KINDS = ("ReplicaSet", "ReplicationController", "StatefulSet")
 DEFAULT_TOLERATIONS = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
@@ -123,10 +122,6 @@ def read_requirements(moment: Any, obj: Obj | None, event: int) -> Requirements:
     result.label_keys.pop(HOSTNAME, None)
     result.label_keys.pop("metadata.name", None)
     return result
-
-
-def name_domain(topology_key: str) -> str:
-    return "node" if topology_key == HOSTNAME else shorten_key(topology_key)
 
 
 def _find_volumes(moment: Any, pod: Obj) -> Iterator[tuple[str, Obj | None]]:

@@ -21,12 +21,13 @@ from kubelab.control_plane.scheduler.narration import describe_requests
 from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.control_plane.scheduler.whatif.decide import preview_pod
 from kubelab.explain.health.inference import is_ready
+from kubelab.explain.scheduling.scene import get_owner, is_old_revision
 from kubelab.sim.kernel import format_timestamp
 from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 from kubelab.views.core.controls.pod_edits import find_workload, format_kubectl, format_patch
 from kubelab.views.scheduler_view.record import build_full_detail
-from kubelab.views.scheduler_view.replicas import get_owner, is_active, is_old_revision, name_app
+from kubelab.views.scheduler_view.replicas import is_active, name_app
 
 # In a Deployment with more replicas than this, several pods become Ready in each round.
 MAX_ONE_BY_ONE = 12

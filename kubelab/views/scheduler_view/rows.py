@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from kubelab.control_plane.scheduler.decision import NOMINATED
-from kubelab.explain.readers.rejections import describe_fault
+from kubelab.explain.readers.rejections import describe_fault, format_reasons
 from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.views.core.drawing.evidence import Fact, cite_object, compute
-from kubelab.views.scheduler_view.nodes import Scene, format_reasons
+from kubelab.views.scheduler_view.nodes import Scene
 from kubelab.views.scheduler_view.record import DecisionRecord
 
 # Up to `MAX_ROWS` nodes have a row each. More nodes share up to `MAX_GROUPS` rows.

@@ -8,9 +8,10 @@ from kubelab.api.helpers.nodeaffinity import PREFERRED, REQUIRED
 from kubelab.api.objects import EMPTY, Obj, freeze, get, labels_of
 from kubelab.api.patching.patch import merge_patch
 from kubelab.control_plane.scheduler.backend.cache import ZONE_LABELS
+from kubelab.explain.readers.rejections import HOSTNAME
 from kubelab.views.core.arguments import Misuse, require_one_of
 from kubelab.views.scheduler_view.draft import SPREAD
-from kubelab.views.scheduler_view.requirements import DEFAULT_TOLERATIONS, HOSTNAME
+from kubelab.views.scheduler_view.requirements import DEFAULT_TOLERATIONS
 
 Fields = dict[str, object]
 STRENGTHS = ("must", "prefers to", "must not", "prefers not to")

@@ -8,6 +8,7 @@ from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, key_of, uid_of
 from kubelab.explain.chapters.subjects import list_pods
 from kubelab.explain.past import find_object
+from kubelab.explain.scheduling.attempts import find_decision, get_event_pod
 from kubelab.explain.story import find_story_span
 from kubelab.sim.kernel import Event
 from kubelab.views.core.cursor import Cursor
@@ -19,11 +20,7 @@ from kubelab.views.scheduler_view import draft, preview, queue
 from kubelab.views.scheduler_view.nodes import (
     Scene,
 )
-from kubelab.views.scheduler_view.record import (
-    DecisionRecord,
-    find_decision,
-    get_event_pod,
-)
+from kubelab.views.scheduler_view.record import DecisionRecord
 
 
 class Shown(NamedTuple):

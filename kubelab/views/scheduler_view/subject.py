@@ -8,8 +8,8 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.index import index_of
 from kubelab.explain.past import find_object
 from kubelab.explain.readers.milestones import WORKLOAD_KINDS
+from kubelab.explain.scheduling.attempts import get_event_pod
 from kubelab.views.core.inspection.topic import get_app
-from kubelab.views.scheduler_view.record import get_event_pod
 
 
 def find_app(cluster: ClusterLike, pod: str, event: int) -> str:

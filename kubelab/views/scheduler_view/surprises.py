@@ -20,16 +20,15 @@ from kubelab.control_plane.scheduler.plugins.podtopologyspread import (
     list_matching_pods,
     matches_node_inclusion_policies,
 )
-from kubelab.explain.readers.rejections import NODE_STATE, format_selector
+from kubelab.explain.readers.rejections import NODE_STATE, format_selector, name_domain
+from kubelab.explain.scheduling.scene import MAX_SEARCHED_NODES, is_old_revision
 from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.views.capacity import measure_usage
 from kubelab.views.core.frames.words import plural
 from kubelab.views.scheduler_view.bars import Frame
-from kubelab.views.scheduler_view.needs import MAX_SEARCHED_NODES
 from kubelab.views.scheduler_view.nodes import Scene
 from kubelab.views.scheduler_view.record import DecisionRecord
-from kubelab.views.scheduler_view.replicas import is_active, is_old_revision
-from kubelab.views.scheduler_view.requirements import name_domain
+from kubelab.views.scheduler_view.replicas import is_active
 from kubelab.views.scheduler_view.shown import Shown
 from kubelab.views.scheduler_view.table import describe_plugin
 
@@ -158,7 +157,7 @@ def _describe_unavoidable_peer(scene: Scene, record: DecisionRecord) -> str:
         return ""
     if record.get("unchecked") or len(passed) != record.get("feasible"):
         return ""
-    cycle = scene.build_cycle(record)
+    cycle = scene.build_cycle(record.detail)
     for term in resolve_namespaces(cycle.handle, cycle.pod.preferred_anti_affinity):
         domains = {node.name: node.labels.get(term.topology_key) for node in cycle.nodes}
         taken = {domains[node.name] for node in cycle.nodes if count_matching_pods(term, node.pods)}
@@ -177,7 +176,7 @@ def _describe_idle_rule(scene: Scene, record: DecisionRecord) -> str:
     assert pod is not None and subject is not None
     if not (pod.affinity or pod.constraints):
         return ""
-    cycle = scene.build_cycle(record)
+    cycle = scene.build_cycle(record.detail)
     others = [one for node in cycle.nodes for one in node.pods]
     terms = resolve_namespaces(cycle.handle, pod.affinity)
     if matches_all(terms, pod) and not any(matches_all(terms, one) for one in others):
@@ -242,6 +241,6 @@ def _describe_pile(scene: Scene, record: DecisionRecord, points: Frame) -> str:
         return f"{pile} The spread constraint's labelSelector does not match them."
     is_spread = record.get("scores", "PodTopologySpread")
     # A configuration can also turn the default constraints off.
-    if is_spread or build_default_selector(scene.build_cycle(record).handle.lister, info):
+    if is_spread or build_default_selector(scene.build_cycle(record.detail).handle.lister, info):
         return ""
     return f"{pile} Default spreading needs a Service, a ReplicaSet or a StatefulSet."

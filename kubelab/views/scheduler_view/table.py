@@ -180,6 +180,10 @@ def describe_plugin(points: Frame, plugin: str, *others: str) -> tuple[str, str]
     return (points["fit_rewards"] or name) if name == "resources" else name, color
 
 
+def name_score(points: Frame, plugin: str) -> str:
+    return describe_plugin(points, plugin)[0]
+
+
 def _add_axis(picture: Picture, layout: Layout, resource: str) -> None:
     """Mark the amounts above the thick bars, and say what the thin ones show."""
     largest, step = layout.largest[resource], TICKS[resource]

@@ -36,9 +36,6 @@ from kubelab.views.scheduler_view.chapters import find_result, get_stages, open_
 from kubelab.views.scheduler_view.episodes import list_episodes
 from kubelab.views.scheduler_view.placement import (
     describe_draft,
-    explain_lead,
-    find_decisive_plugin,
-    list_gaps,
     summarize_binding,
     summarize_failure,
     summarize_preview,
@@ -158,15 +155,16 @@ def describe_step(data: dict[str, Any]) -> str:
 
 def _describe_margin(data: Frame) -> str:
     points = data["points"]
-    if plugin := find_decisive_plugin(data):
+    if plugin := points["decisive_plugin"]:
         lead = plural(points["lead"]["value"], "point")
-        gaps = f" ({list_gaps(points)})" if len(points["gaps"]) > 1 else ""
+        gaps = f" ({points['gap_list']})" if len(points["gaps"]) > 1 else ""
         return f"it is {lead} ahead of {points['rival']}, mainly due to {plugin}{gaps}."
-    return explain_lead(points)
+    return str(points["summary"])
 
 
 def _explain_decisive_score(data: dict[str, Any]) -> str:
-    plugin = "" if data["what_if"] or data["step"][0] != "end" else find_decisive_plugin(data)
+    is_told = data["step"][0] == "end" and not data["what_if"]
+    plugin = get(data, "points", "decisive_plugin", default="") if is_told else ""
     purpose, cause = plugin and describe_preference(plugin), data["cause"]
     if purpose and get(cause, "factors", 0, "plugin") == plugin:
         return f"{purpose.removesuffix('.')}, and {cause['clause']}."
@@ -180,7 +178,7 @@ def _describe_preview(data: dict[str, Any]) -> str:
         return f"{start}, {pod} would not be scheduled: {to_lower(obstacle)}{otherwise}"
     if winner := data["winner"]:
         reason = (
-            explain_lead(data["points"]) if data["points"] else "no other node passes the filters."
+            data["points"]["summary"] if data["points"] else "no other node passes the filters."
         )
         reason = reason if data["points"] or data["all"] == data["total"] else "it needs no score."
         original = data["original_winner"]

@@ -11,6 +11,8 @@ from kubelab.explain.captions import Caption
 from kubelab.explain.health.problems import Problems
 from kubelab.explain.index import MAX_SCANNED_EVENTS, index_of
 from kubelab.explain.past import find_object
+from kubelab.explain.scheduling.attempts import find_attempt, get_event_pod
+from kubelab.explain.scheduling.scene import RESOURCES
 from kubelab.explain.sentences import to_upper
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import Event
@@ -21,13 +23,6 @@ from kubelab.views.core.drawing.stand_ins import get_stand_in_name
 from kubelab.views.scheduler_view import queue
 from kubelab.views.scheduler_view.bars import Frame
 from kubelab.views.scheduler_view.decided import summarize_requests
-from kubelab.views.scheduler_view.nodes import (
-    RESOURCES,
-)
-from kubelab.views.scheduler_view.record import (
-    find_attempt,
-    get_event_pod,
-)
 from kubelab.views.scheduler_view.shown import Shown
 
 

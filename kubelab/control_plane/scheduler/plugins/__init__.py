@@ -20,5 +20,5 @@ and weights, and `../schedule_one.py` combines their results into a decision. St
 - `RAW_MEANINGS`, `FORMULAS` in `views/scheduler_view/arithmetic.py`: Its raw score's meaning and
   arithmetic.
 - `SCORE_FACTORS` in `control_plane/scheduler/whatif/factors.py`: The facts behind its lead, which
-  `views/scheduler_view/causes.py` puts into words.
+  `explain/scheduling` puts into words.
 """

@@ -13,9 +13,9 @@ from kubelab.explain.health.problems import IN_PROGRAM
 from kubelab.explain.past import split_name
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import Milestone
-from kubelab.explain.readers.rejections import describe_no_fit_at
 from kubelab.explain.records.settings import Settings, describe_setting, name_setting
 from kubelab.explain.records.writers import get_request
+from kubelab.explain.scheduling.obstacles import describe_no_fit_at
 from kubelab.explain.wording.titles import describe_reason
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.differences import CONTENTS, DATA, EMPTY_DATA, Difference

@@ -9,9 +9,9 @@ from functools import cache
 import pytest
 
 from kubelab import Cluster, views
+from kubelab.explain.scheduling.attempts import get_event_pod, is_decision
 from kubelab.views.core.drawing.workload_colors import get_workload_colors
 from kubelab.views.scheduler_view.chapters import get_stages
-from kubelab.views.scheduler_view.record import get_event_pod, is_decision
 
 # These look like the names that a controller gives to the pods of `shop`.
 LOOKALIKES = ("shop", "shop-mysql", "shop-httpd", "shop-0", "shop-5d9c7b4f6-x2x4z")

@@ -15,25 +15,23 @@ from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_po
 from kubelab.control_plane.scheduler.framework.selectors import AffinityTerm
 from kubelab.control_plane.scheduler.plugins.interpodaffinity import term_selects_pod
 from kubelab.explain.past import find_object
-from kubelab.explain.readers.rejections import format_selector, shorten_key
+from kubelab.explain.readers.rejections import Record, format_selector, name_domain, shorten_key
+from kubelab.explain.scheduling.scene import SchedulingScene
 from kubelab.sim.interface.plurals import format_count, get_natural_sort_key, join_names
-from kubelab.views.scheduler_view.nodes import Scene
-from kubelab.views.scheduler_view.record import DecisionRecord
-from kubelab.views.scheduler_view.requirements import name_domain
 
 MAX_NAMES = 2
 
 
-def explain_admissions(scene: Scene, record: DecisionRecord) -> dict[str, str]:
+def explain_admissions(scene: SchedulingScene, decision: Record) -> dict[str, str]:
     """Return a clause for each filter that has run and that a rule of the pod has satisfied."""
-    pod, ran = scene.requirements.pod, record.get("ran") or ()
-    if pod is None or not record.get("feasible") or scene.hides_causes:
+    if scene.pod is None or not decision.get("feasible") or scene.hides_causes:
         return {}
-    clauses = {"TaintToleration": _describe_tolerated(scene, record, pod)}
-    if not record.get("refused"):
+    pod, ran = parse_pod(scene.pod), decision.get("ran") or ()
+    clauses = {"TaintToleration": _describe_tolerated(scene, decision, pod)}
+    if not decision.get("refused"):
         # Otherwise the rejections are the point, and they name the rule.
         # Nothing is known about the nodes that the scheduler has not checked.
-        node = "node" if record.get("looked") == record.get("total") else "checked node"
+        node = "node" if decision.get("looked") == decision.get("total") else "checked node"
         rules = ". It ".join(_iter_pod_rules(scene, pod, node))
         clauses["InterPodAffinity"] = rules and f"the pod {rules}"
         clauses["NodeAffinity"] = _describe_node_rules(pod, node)
@@ -41,8 +39,8 @@ def explain_admissions(scene: Scene, record: DecisionRecord) -> dict[str, str]:
     return {plugin: text for plugin, text in clauses.items() if text and plugin in ran}
 
 
-def _describe_tolerated(scene: Scene, record: DecisionRecord, pod: PodInfo) -> str:
-    passed = record.get("totals") or filter(None, [record.get("node")])
+def _describe_tolerated(scene: SchedulingScene, decision: Record, pod: PodInfo) -> str:
+    passed = decision.get("totals") or filter(None, [decision.get("node")])
     taints = [
         (name, shorten_key(taint.key))
         for name in sorted(passed, key=get_natural_sort_key)
@@ -58,7 +56,7 @@ def _describe_tolerated(scene: Scene, record: DecisionRecord, pod: PodInfo) -> s
     return f"the pod tolerates the {noun} {join_names(keys, MAX_NAMES)} on {where}"
 
 
-def _iter_pod_rules(scene: Scene, pod: PodInfo, node: str) -> Iterator[str]:
+def _iter_pod_rules(scene: SchedulingScene, pod: PodInfo, node: str) -> Iterator[str]:
     def selects(term: AffinityTerm, other: PodInfo) -> bool:
         namespace = find_object(scene.moment, "Namespace", other.namespace)
         return term_selects_pod(term, other, labels_of(namespace) if namespace else EMPTY)

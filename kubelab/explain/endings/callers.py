@@ -29,10 +29,10 @@ class Callers:
             return not all(map(is_address, hosts))
         service = self.story.now.find(subject) or self.story.before.find(subject)
         namespace = client.key.partition("/")[0]
-        return service is not None and any(_is_name_of(service, one, namespace) for one in hosts)
+        return service is not None and any(is_name_of(service, one, namespace) for one in hosts)
 
 
-def _is_name_of(service: Obj, host: str, namespace: str) -> bool:
+def is_name_of(service: Obj, host: str, namespace: str) -> bool:
     """Check whether a host leads to a Service, for a client in a namespace."""
     if host in get(service, "spec", "clusterIPs", default=()):
         return True

@@ -41,6 +41,18 @@ def _format_request(resource: str, amount: int) -> str:
     return f"{amount // 1000} whole cores" if is_whole else format_resource(resource, amount)
 
 
+def describe_cordons(stored: Stored, pod: Obj) -> str:
+    """Say that the Ready nodes that a Pending pod's node rules allow are all cordoned."""
+    nodes = [
+        one
+        for one in filter(is_ready, stored.list_kind("Node"))
+        if pod_matches_node(pod["spec"], labels_of(one), name_of(one))
+    ]
+    if not nodes or not all(get(one, "spec", "unschedulable") for one in nodes):
+        return ""
+    return f"{join_names(map(name_of, nodes))} {'are' if nodes[1:] else 'is'} cordoned"
+
+
 def describe_idle_node(stored: Stored, pods: Sequence[Obj]) -> str:
     """Say why a Ready node has none of some pods, while another has several."""
     places = [get(pod, "spec", "nodeName") for pod in pods]

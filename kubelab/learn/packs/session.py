@@ -78,6 +78,8 @@ class SessionEntry:
     # The check that was failing then, and the hints so far, of which the latest comes last.
     hinted_check: Check | None = None
     given_hints: list[Hint] = field(default_factory=list)
+    # Whether the latest Check has passed, and no hint has followed it.
+    are_hints_spent: bool = False
     # The lines that explain the latest answer to a diagnosis.
     verdict: tuple[str, ...] = ()
 
@@ -92,7 +94,9 @@ class SessionEntry:
         return [hint for hint in hints if hint not in self.given_hints]
 
     def list_shown_hints(self) -> list[Hint]:
-        """Return the hints so far, without those of goals that Hint has since moved on from."""
+        """Return the hints so far, without those of goals that no longer come first."""
+        if self.are_hints_spent:
+            return []
         current = self.hinted_check.hint if self.hinted_check else ""
         return [hint for hint in self.given_hints if hint.number or hint.text == current]
 
@@ -290,6 +294,10 @@ class PracticeSession:
     def _grade(self) -> list[CheckResult]:
         """Grade the cluster and record the result."""
         results = self.stage.run_checks()
+        unmet = next((one.hinted_check for one in results if not one.holds), None)
+        self.entry.are_hints_spent = unmet is None
+        if unmet != self.entry.hinted_check:
+            self.entry.hinted_check = None
         share = sum(r.check.points for r in results if r.holds) / sum(
             r.check.points for r in results
         )
@@ -335,7 +343,7 @@ class PracticeSession:
         if hint is None:
             return self._report_no_hints()
         is_exhausted = hint in entry.given_hints and unmet == entry.hinted_check
-        entry.hints += 1
+        entry.hints, entry.are_hints_spent = entry.hints + 1, False
         entry.given_hints = [*(one for one in entry.given_hints if one != hint), hint]
         kept = get_progress_store().get_entry(self.item.id)
         kept["hints"] = max(len(entry.given_hints), kept.get("hints", 0))

@@ -24,6 +24,7 @@ from kubelab.api.regexp.machine import compile_regexp
 from kubelab.cluster.changes import NOISY_PREFIXES
 from kubelab.cluster.cluster import Cluster
 from kubelab.explain.health.problems import Problems
+from kubelab.explain.sentences import to_upper
 from kubelab.explain.traffic.probes import Client, Probe
 from kubelab.learn.packs.items import (
     QUESTION,
@@ -44,6 +45,7 @@ from kubelab.learn.packs.playing import (
     loads,
     namespaces,
     observations,
+    obstacles,
     requests,
     responses,
 )
@@ -62,6 +64,7 @@ from kubelab.network.podclient import OUTSIDE
 from kubelab.sim.kernel import SECOND, Event, World
 from kubelab.sim.links import is_user_client
 from kubelab.sim.records import internal_errors
+from kubelab.sim.records.reasons import Subject
 from kubelab.sim.running.history import EventLimitReached
 from kubelab.views.core.controls.pauses import TYPING_SECONDS
 
@@ -71,6 +74,7 @@ if TYPE_CHECKING:
 # How long the simulation advances before the checks run.
 SETTLE_SECONDS = 30
 MAX_TRIALS = 10
+UNDO = "Bring it back, or start over."
 EMPTY_NAMESPACE = "kubelab-empty"
 # A longer response, such as a web page, would crowd out the setting that explains it.
 MAX_EFFECT_LENGTH = 50
@@ -140,6 +144,14 @@ class CheckResult:
     def holds(self) -> bool:
         """Return whether the check passed."""
         return self.failed is None
+
+    @property
+    def hinted_check(self) -> Check:
+        """The check for Hint. What it is known to lack replaces its author's hint."""
+        if self.failed is None or not self.failed.finding.loss:
+            return self.check
+        loss = to_upper(self.failed.finding.loss)
+        return replace(self.check, hint=f"{loss}, but this goal needs it. {UNDO}")
 
     def open_fork(self) -> Cluster:
         """Return a copy of the fork on which the check failed, for a goal that offers one."""
@@ -412,13 +424,15 @@ def _run_trial(
     finding = error.finding
     has_load = check.look.kind == "failed_requests"
     start = before.moment
-    if reported := observations.describe_reports(
-        runner, reports, finding, start, has_load=has_load
+    absence = observations.describe_not_found(error.saw, finding.command, runner.cluster, start)
+    if lost := _describe_loss(runner, finding, absence, said, before):
+        # The learner's own cluster has the loss, whatever the check has done first.
+        finding, prepared = lost, []
+    elif reported := observations.describe_reports(
+        runner, reports, finding, start, said.cluster, has_load=has_load
     ):
         finding, prepared = reported, succeeded
-    elif absence := observations.describe_not_found(
-        error.saw, finding.command, runner.cluster, start
-    ):
+    elif absence:
         finding, prepared = absence, succeeded
     elif reports and finding.probe:
         should_time_out = check.look.wants["gives"] == "timeout"
@@ -434,6 +448,21 @@ def _run_trial(
         fork=runner.cluster if finding.fork is None else finding.fork,
     )
     return error
+
+
+def _describe_loss(
+    trial: Runner, seen: Finding, absence: Finding | None, said: Runner, before: InitialState
+) -> Finding | None:
+    """Say what the check's commands have needed, if the learner has deleted or stopped it."""
+    needs = [one.needs for one in (seen, absence) if one and one.needs]
+    needs += obstacles.iter_used_services(trial.cluster, trial.first_event, before.cluster)
+    loss = obstacles.describe_loss(needs, said.cluster, before.cluster) if needs else ""
+    if not loss:
+        return None
+    if absence:
+        # This also points to what the learner has made in its place.
+        return absence._replace(loss=loss)
+    return Finding(f"that {loss}", seen.command, loss=loss)
 
 
 def _find_failure(runner: Runner, check: Check, before: InitialState) -> CheckFailedError | None:
@@ -573,7 +602,9 @@ def _require_running(runner: Runner, who: str, namespace: str | None = None) -> 
         if any(get(one, "state", "running") for one in statuses):
             return
     place = "" if namespace == "default" else f"{namespace}/"
-    raise _build_state_failure(runner, f"{kind.kind.lower()}/{place}{name}", "a running pod")
+    error = _build_state_failure(runner, f"{kind.kind.lower()}/{place}{name}", "a running pod")
+    error.finding = error.finding._replace(needs=Subject(kind.kind, f"{namespace}/{name}"))
+    raise error
 
 
 def _check_kubectl(runner: Runner, spec: CheckSpec, _: InitialState) -> None:

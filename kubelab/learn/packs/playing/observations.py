@@ -30,7 +30,7 @@ from kubelab.explain.records.outages import Outages
 from kubelab.explain.sentences import join_sentences
 from kubelab.explain.traffic.probes import Client, Probe, find_problem, send_probes
 from kubelab.learn.packs.items import Report
-from kubelab.learn.packs.playing import neighbors, settings
+from kubelab.learn.packs.playing import neighbors, obstacles, settings
 from kubelab.learn.packs.playing.runner import CommandFailedError, Runner
 from kubelab.learn.packs.results.verdicts import Finding, truncate_value
 from kubelab.node.runtime.filesystem.refusals import LIMITS, Cause
@@ -69,9 +69,18 @@ def format_namespace(namespace: str) -> str:
 
 
 def describe_reports(
-    runner: Runner, reports: Iterable[Report], seen: Finding, start: SnapshotLike, *, has_load: bool
+    runner: Runner,
+    reports: Iterable[Report],
+    seen: Finding,
+    start: SnapshotLike,
+    own: Cluster,
+    *,
+    has_load: bool,
 ) -> Finding | None:
-    """Return the first missing object or problem, or else add the reports' fields to a finding."""
+    """Return the first missing object or problem, or else add the reports' fields to a finding.
+
+    `runner` has the check's fork, and `own` is the learner's cluster.
+    """
     listed: list[tuple[Report, Sequence[Obj]]] = []
     for report in reports:
         status, out, _ = runner.kubectl(f"get {report.target} --ignore-not-found -o json")
@@ -90,7 +99,20 @@ def describe_reports(
             listed.append((report, objects))
         elif finding := _describe_first_problem(runner, objects):
             return finding
-    return _describe_fields(runner, listed, seen, has_load) if listed else None
+    if not listed:
+        return None
+    finding = _describe_fields(runner, listed, seen, has_load)
+    objects = [obj for _, group in listed for obj in group]
+    known = _explain_new_pending_pod(runner.cluster, objects, start)
+    return finding._replace(cause=known or obstacles.quote_refusal(own, objects) or finding.cause)
+
+
+def _explain_new_pending_pod(cluster: Cluster, objects: Sequence[Obj], start: SnapshotLike) -> str:
+    """Say which cordons keep a pod Pending, unless that is what the task began with."""
+    waiting = [one for one in objects if one["kind"] == "Pod" and not get(one, "spec", "nodeName")]
+    if not waiting or not all(get(pod, "spec", "nodeName") for pod in start.list("Pod")):
+        return ""
+    return join_sentences([placement.describe_cordons(Problems(cluster).stored, waiting[0])])
 
 
 def _describe_fields(
@@ -157,7 +179,9 @@ def describe_not_found(
         return None
     flag = re.search(r" (?:-n|--namespace)[ =](\S+)", command.partition(" -- ")[0])
     namespace = format_namespace(flag[1]) if flag and kind.namespaced else ""
-    return _describe_absence(f"{kind.kind.lower()} {match[2]}{namespace}", cluster, start)
+    absence = _describe_absence(f"{kind.kind.lower()} {match[2]}{namespace}", cluster, start)
+    key = f"{flag[1] if flag else 'default'}/{match[2]}" if kind.namespaced else match[2]
+    return absence._replace(needs=Subject(kind.kind, key))
 
 
 def count_objects(runner: Runner, command: str, output: str) -> str:

@@ -231,7 +231,7 @@ class Stage:
         results = checks.run_checks(runner, self.before)
         if failure := next((one for one in results if not one.holds), None):
             leftovers.explain_failure(failure, runner, self.before)
-        self._checked_work, self._unmet_check = work, failure.check if failure else None
+        self._checked_work, self._unmet_check = work, failure and failure.hinted_check
         return results
 
     def find_unmet_check(self) -> Check | None:
@@ -241,7 +241,7 @@ class Stage:
         work = self._describe_work()
         if work != self._checked_work:
             results = checks.iter_checks(self.runner, self.before, explains=False)
-            self._unmet_check = next((one.check for one in results if not one.holds), None)
+            self._unmet_check = next((one.hinted_check for one in results if not one.holds), None)
             self._checked_work = work
         return self._unmet_check
 

@@ -13,6 +13,7 @@ from kubelab.sim.running import time_skip
 if TYPE_CHECKING:
     from kubelab.cluster.cluster import Cluster
     from kubelab.explain.traffic.probes import Probe
+    from kubelab.sim.records.reasons import Subject
 
 
 class Finding(NamedTuple):
@@ -40,6 +41,10 @@ class Finding(NamedTuple):
     effect: str = ""
     # The sentences that say why it happened.
     cause: str = ""
+    # The object in which the check could not run a command.
+    needs: Subject | None = None
+    # A clause about what the check needed, and the learner has deleted or stopped.
+    loss: str = ""
 
 
 class CheckFailedError(Exception):

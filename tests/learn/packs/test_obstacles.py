@@ -1,0 +1,119 @@
+"""Check and Hint give what the cluster knows before what a task's author has guessed."""
+
+import pytest
+
+from kubelab import learn
+from tests.learn.packs.test_hints import enter, open_task
+
+pytestmark = pytest.mark.slow
+
+SET_NDOTS = (
+    "kubectl patch deployment client -p "
+    """'{"spec":{"template":{"spec":{"dnsConfig":{"options":[{"name":"ndots","value":"2"}]}}}}}'"""
+)
+DRAIN = "kubectl drain node-1 --ignore-daemonsets --timeout=10s"
+TASK = """\
+kind: Task
+title: Answer on another port
+text: Make web answer on port 81.
+start:
+  nodes: 1
+  do: |
+    kubectl create namespace shop
+    kubectl create deployment web --image=nginx -n shop
+    kubectl expose deployment web --port=80 -n shop
+    kubectl run client --image=kubelab/http:1
+    settle
+checks:
+- that: web answers on port 81
+  curl: http://web.shop:81
+  from: client
+  gives: 200
+  report: service web -n shop {.spec.ports[0].port}
+  hint: The port is wrong.
+"""
+
+
+@pytest.fixture(autouse=True)
+def no_widgets(monkeypatch):
+    monkeypatch.setenv("KUBELAB_STILL", "1")
+
+
+def read_failure(task):
+    return next(line for line in enter(task, "check").splitlines() if line.startswith("✗"))
+
+
+@pytest.mark.parametrize(
+    ("line", "loss"),
+    [
+        ("kubectl delete service api -n shop", "Service shop/api no longer exists"),
+        ("kubectl scale deploy coredns -n kube-system --replicas=0", "coredns is scaled to 0"),
+        ("kubectl delete service kube-dns -n kube-system", "kube-dns no longer exists"),
+        ("kubectl scale deployment client --replicas=0", "Deployment client is scaled to 0"),
+    ],
+)
+def test_a_correct_setting_is_not_blamed_for_a_loss(line, loss):
+    task = learn.challenge("dns/fewer-queries")
+    enter(task, f"{SET_NDOTS}; {line}")
+    for reply in (read_failure(task), enter(task, "hint")):
+        assert loss in reply and "ndots" not in reply
+
+
+@pytest.mark.parametrize(
+    ("line", "loss"),
+    [
+        ("kubectl delete service web -n shop", "Service shop/web no longer exists"),
+        ("kubectl delete deployment web -n shop", "Deployment shop/web no longer exists"),
+        ("kubectl scale deployment web -n shop --replicas=0", "shop/web is scaled to 0"),
+        ("kubectl delete pod client", "client no longer exists"),
+    ],
+)
+def test_a_request_names_what_it_has_lost(tmp_path, line, loss):
+    task = open_task(tmp_path, TASK)
+    enter(task, "kubectl create configmap unrelated; kubectl delete configmap unrelated")
+    assert "port 80" in read_failure(task) and "The port is wrong" in enter(task, "hint")
+    enter(task, line)
+    assert "port 80" not in read_failure(task)
+    assert task.get_state()["hints"] == []
+    hint = enter(task, "hint")
+    assert loss in hint and "The port is wrong" not in hint
+
+
+def test_a_stopped_coredns_is_named():
+    task = learn.challenge("dns/fewer-queries")
+    enter(task, f"{SET_NDOTS}; skip 30s")
+    for name in [one for one in task.cluster.world.components if one.startswith("coredns/")]:
+        task.cluster.faults.stop(name)
+    assert "ndots" not in (failure := read_failure(task)) and "CoreDNS" in failure
+
+
+def test_what_a_task_begins_without_stays_the_learners_to_find(tmp_path):
+    broken = "    kubectl scale deployment web -n shop --replicas=0\n    settle\n"
+    task = open_task(tmp_path, TASK.replace("    settle\n", broken))
+    enter(task, "kubectl create configmap unrelated")
+    assert "scaled" not in read_failure(task)
+    assert "The port is wrong" in enter(task, "hint")
+
+
+def test_a_refused_eviction_is_repeated_until_the_learner_moves_on():
+    task = learn.challenge("ops-maintenance/empty-node")
+    enter(task, f"kubectl uncordon node-2; {DRAIN}; kubectl get pods")
+    assert "would violate the pod's disruption budget" in read_failure(task)
+    enter(task, "kubectl scale deployment tickets --replicas=3")
+    assert "budget" not in read_failure(task)
+
+
+def test_a_new_pending_pod_is_explained_by_the_cordons():
+    task = learn.challenge("ops-maintenance/empty-node")
+    enter(task, f"kubectl scale deployment tickets --replicas=3; {DRAIN}")
+    assert "node-1 and node-2 are cordoned" in read_failure(task)
+
+
+def test_hints_go_once_the_task_is_solved(tmp_path):
+    task = open_task(tmp_path)
+    enter(task, "hint; kubectl create configmap wrong; hint")
+    assert len(task.get_state()["hints"]) == 2
+    enter(task, "; ".join(f"kubectl create configmap {name}" for name in "abc") + "; check")
+    assert task.get_state()["hints"] == []
+    enter(task, "kubectl delete configmap a; hint")
+    assert task.get_state()["hints"]

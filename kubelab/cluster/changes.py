@@ -7,6 +7,7 @@ from datetime import datetime
 from numbers import Integral
 from typing import NamedTuple
 
+from kubelab.api.differences import iter_differences
 from kubelab.api.objects import Obj, name_of, namespace_of
 from kubelab.control_plane.apiserver.storage import etcd_keys
 from kubelab.control_plane.etcd.records import KeyValue
@@ -106,19 +107,6 @@ class Changes(Tabular, ResultList[Change]):
         return Table(columns, rows, () if rows else ("No changes.",), below)
 
 
-def iter_changed_fields(before: object, after: object, path: str = "") -> Iterator[str]:
-    """Yield the paths at which two objects differ. A list counts as a single field."""
-    if before == after or path in BOOKKEEPING_FIELDS:
-        return
-    if isinstance(before, dict) and isinstance(after, dict):
-        for name in {**before, **after}:
-            yield from iter_changed_fields(
-                before.get(name), after.get(name), f"{path}.{name}" if path else name
-            )
-    else:
-        yield path
-
-
 def is_noise(change: Change) -> bool:
     """Return whether a write is an Event, a heartbeat or the API server's compaction marker."""
     if change.key.startswith(NOISY_PREFIXES) or change.key.encode() == etcd_keys.COMPACT_KEY:
@@ -178,6 +166,7 @@ def _build_change(cluster: Timeline, old: KeyValue | None, new: KeyValue) -> Cha
     obj, key = after or before, etcd_keys.decode_key(new.key)
     event_id = cluster._find_write(new)
     event = cluster.event(event_id) if event_id else None
+    paths = [one.path for one in iter_differences(before, after)] if before and after else []
     return Change(
         revision=new.mod_revision,
         time=event.time if event else None,
@@ -186,7 +175,7 @@ def _build_change(cluster: Timeline, old: KeyValue | None, new: KeyValue) -> Cha
         what=f"{str(obj['kind']).lower()}/{name_of(obj)}" if obj and "kind" in obj else key,
         namespace=namespace_of(obj) if obj else "",
         writer=get_author(event) if event else "",
-        fields=tuple(iter_changed_fields(before, after)) if before and after else (),
+        fields=tuple(path for path in paths if path not in BOOKKEEPING_FIELDS),
         event=event_id,
         before=before,
         after=after,

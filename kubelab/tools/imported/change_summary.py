@@ -12,8 +12,8 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator
-from typing import Any
 
+from kubelab.api.differences import iter_differences
 from kubelab.api.objects import EMPTY, NOTHING, Obj, controller_of, get, key_of, without
 from kubelab.sim.templates import format_count, truncate_words
 
@@ -307,22 +307,13 @@ def _describe_spec(old: Obj, new: Obj) -> Iterator[str]:
     labels = (get(one, "metadata", "labels", default=EMPTY) for one in (old, new))
     parts = [(field, before.get(field), after[field]) for field in after]
     for field, previous, now in (*parts, ("labels", *labels)):
-        if field in ("status", "metadata") or previous == now:
+        first = next(iter_differences(previous, now, (field,)), None)
+        if field in ("status", "metadata") or first is None:
             continue
-        path, value = _get_first_difference(previous, now, field)
-        shown = value if isinstance(value, (str, int, float)) else None
+        path, shown = first.path, first.new if isinstance(first.new, (str, int, float)) else None
         to = f" to {truncate_words(str(shown), 5)}" if shown not in (None, "") else ""
         yield f"{get_display_name(new)} was updated{format_writer(new)}: {path} changed{to}."
         return
-
-
-def _get_first_difference(old: Any, new: Any, path: str) -> tuple[str, Any]:
-    """Return the path and new value of the first difference between two values."""
-    if isinstance(old, dict) and isinstance(new, dict):
-        for key in (*new, *old):
-            if old.get(key) != new.get(key):
-                return _get_first_difference(old.get(key), new.get(key), f"{path}.{key}")
-    return path, new
 
 
 DESCRIBERS: dict[str, Callable[[Obj, Obj], Iterator[str]]] = {

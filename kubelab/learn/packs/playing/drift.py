@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from kubelab.api.differences import iter_differences
 from kubelab.api.objects import Obj, get, key_of, name_of
 from kubelab.cluster.cluster import Cluster
 from kubelab.learn.packs.playing import changes
@@ -48,21 +49,7 @@ def describe_drift(own: Cluster, rebuilt: Cluster) -> str:
         if kind in (*_GENERATED_KINDS, "Node", "Pod", "ReplicaSet", "Job"):
             continue
         for obj, namesake in iter_pairs(own, rebuilt, kind):
-            if namesake and (field := _find_difference(obj, namesake, "", ignored)):
-                return f"They lack the {kind}'s current `{field}`."
+            for one in iter_differences(obj, namesake or obj, pairs_items=True):
+                if set(one.names).isdisjoint(ignored):
+                    return f"They lack the {kind}'s current `{one.names[-1]}`."
     return ""
-
-
-def _find_difference(one: object, other: object, field: str, ignored: tuple[str, ...]) -> str:
-    """Return the name of the first innermost field in which two values differ."""
-    if one == other or field in ignored:
-        return ""
-    if isinstance(one, dict) and isinstance(other, dict):
-        parts = [(one.get(key), other.get(key), key) for key in {**one, **other}]
-    elif isinstance(one, list | tuple) and isinstance(other, list | tuple):
-        if len(one) != len(other):
-            return field
-        parts = [(left, right, field) for left, right in zip(one, other, strict=True)]
-    else:
-        return field
-    return next(filter(None, (_find_difference(*part, ignored) for part in parts)), "")

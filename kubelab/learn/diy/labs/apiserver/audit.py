@@ -9,6 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
+from kubelab.api.differences import FieldDifference, iter_differences
 from kubelab.api.objects import Obj, merge_fields, name_of
 from kubelab.control_plane.apiserver.handlers.pending import ConditionalWrite
 from kubelab.control_plane.apiserver.storage.etcd_keys import with_revision, without_revision
@@ -97,14 +98,12 @@ def describe_objects(objects: list[Obj]) -> str:
     return ", ".join(names[:4]) + (" and more" if names[4:] else "") or "nothing"
 
 
-def find_difference(believed: object, actual: object, path: str = "") -> tuple[str, str, str]:
+def find_difference(believed: object, actual: object) -> tuple[str, str, str]:
     """Return the path of the first field in which two unequal objects differ, and its values."""
-    if isinstance(believed, dict) and isinstance(actual, dict):
-        for name in {**actual, **believed}:
-            if believed.get(name) != actual.get(name):
-                return find_difference(believed.get(name), actual.get(name), f"{path}.{name}")
-    first, second = ("missing" if item is None else f"{item!r:.60}" for item in (believed, actual))
-    return path.removeprefix(".") or "the object", first, second
+    # A field that is null in only one of the objects is no difference of its own.
+    one = next(iter_differences(actual, believed), FieldDifference((), actual, believed))
+    first, second = ("missing" if item is None else f"{item!r:.60}" for item in (one.new, one.old))
+    return one.path or "the object", first, second
 
 
 def compare_objects(key: str, returned: list[Obj], stored: list[Obj]) -> tuple[str, str, str]:

@@ -74,7 +74,7 @@ if TYPE_CHECKING:
 # How long the simulation advances before the checks run.
 SETTLE_SECONDS = 30
 MAX_TRIALS = 10
-UNDO = "Bring it back, or start over."
+UNDO = "Bring it back, or type `again` to start over."
 EMPTY_NAMESPACE = "kubelab-empty"
 # A longer response, such as a web page, would crowd out the setting that explains it.
 MAX_EFFECT_LENGTH = 50

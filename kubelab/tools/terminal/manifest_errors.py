@@ -6,6 +6,7 @@ The editor shows every mistake, and the terminal and Check give the advice for t
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
@@ -182,11 +183,30 @@ def _check_document(
         # If the object is also invalid, the change may be a typo, and deleting it would not help.
         if name and not replaces and all(map(refusals.IMMUTABLE.search, messages)):
             namespace = root.get_text("metadata", "namespace")
-            advice, command = refusals.advise_on_immutable(kind, name, namespace)
+            paths = _find_immutable_fields(fork, text, messages)
+            advice, command = refusals.advise_on_immutable(kind, name, namespace, paths)
             mistakes = [one._replace(advice=advice, command=command) for one in mistakes]
         if second := _find_second_key(root):
             mistakes.insert(0, second)
     yield from (mistake._replace(symptoms=symptoms) for mistake in mistakes)
+
+
+def _find_immutable_fields(fork: ClusterLike, text: str, messages: list[str]) -> list[str]:
+    """Return the paths of the fields whose change the API server has refused."""
+    if not (mutable := refusals.MUTABLE_FIELDS.search(messages[0])):
+        causes = filter(None, map(refusals.CAUSE.search, messages))
+        return list(dict.fromkeys(cause[1] for cause in causes if cause[1] != "spec"))
+    # Only the API server knows the defaults, so the file becomes a new object in another fork.
+    fork, specs = fork.fork(), []
+    for command in ("get -o json", "delete --wait=false", "create -o json"):
+        with python_client.as_administrator():
+            status, output, _ = commands.execute(fork, [*command.split(), "-f", "-"], text)
+        if status:
+            return []
+        specs += [json.loads(output)["spec"]] if command.endswith("json") else []
+    old, new = specs
+    changed = (key for key in {**new, **old} if old.get(key) != new.get(key))
+    return [f"spec.{key}" for key in changed if f"'{key}'" not in mutable[1]]
 
 
 def _explain_misfits(text: str, misfits: list[Field], messages: list[str]) -> list[Mistake]:

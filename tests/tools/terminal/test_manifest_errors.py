@@ -148,3 +148,40 @@ def test_only_a_stateful_set_is_pointed_to_its_claim_templates():
 
     assert "under volumeClaimTemplates, volumes and" in advise("StatefulSet")
     assert "named data. Compare the names under volumes and" in advise("Deployment")
+
+
+STATEFUL_SET = """\
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: db}
+spec:
+  replicas: 1
+  serviceName: db
+  selector: {matchLabels: {app: db}}
+  template:
+    metadata: {labels: {app: db, tier: data}}
+    spec: {containers: [{name: db, image: redis}]}
+  volumeClaimTemplates:
+  - metadata: {name: data}
+    spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 2048Mi}}}
+"""
+
+
+@pytest.mark.parametrize(
+    ("kind", "old", "new", "fields"),
+    [
+        ("StatefulSet", "serviceName: db", "serviceName: redis", "spec.serviceName"),
+        ("StatefulSet", "2048Mi", "3Gi", "spec.volumeClaimTemplates"),
+        ("Deployment", "{app: db}", "{tier: data}", "spec.selector"),
+    ],
+)
+def test_the_advice_for_an_immutable_field_names_it(kind, old, new, fields):
+    c, text = Cluster(nodes=1), STATEFUL_SET
+    if kind == "Deployment":
+        text = re.sub(
+            r"  serviceName.*\n|  volumeClaim(?s:.*)", "", text.replace("StatefulSet", kind)
+        )
+    c.apply(text)
+    edited = text.replace(old, new).replace("replicas: 1", "replicas: 2")
+    ((_, message),) = c.terminal_session.check_manifest(edited)
+    assert f"An existing {kind} cannot change {fields}. " in message

@@ -19,6 +19,8 @@ UNKNOWN_FIELD = re.compile(r'(?:unknown|duplicate) field "([^"]+)"')
 IMMUTABLE = re.compile(
     r"is immutable|may not change|cannot change roleRef|updates to .* are forbidden"
 )
+# A StatefulSet's error lists the fields that can change, instead of those that did.
+MUTABLE_FIELDS = re.compile(r"spec for fields other than (.*) are forbidden")
 CONFLICT = "the object has been modified"
 # Deleting one of these can destroy data.
 KINDS_WITH_DATA = ("PersistentVolumeClaim", "PersistentVolume", "CustomResourceDefinition")
@@ -96,9 +98,9 @@ def apply_rules(message: str) -> str:
     return ""
 
 
-def advise_on_immutable(kind: str, name: str, namespace: str) -> tuple[str, str]:
-    """Return the advice for a change that an existing object refuses, and the command in it."""
-    problem = f"An existing {kind} cannot change this."
+def advise_on_immutable(kind: str, name: str, namespace: str, paths: list[str]) -> tuple[str, str]:
+    """Return the advice for fields that an existing object cannot change, and the command in it."""
+    problem = f"An existing {kind} cannot change {' or '.join(paths) or 'this'}."
     if kind in KINDS_WITH_DATA:
         return f"{problem} Undo the edit, or use a new name. Deleting it can erase its data.", ""
     flags = ["-n", namespace] if namespace else []

@@ -181,3 +181,11 @@ def test_a_write_before_a_very_long_wait_is_not_missed(monkeypatch):
         monkeypatch.setattr(module, "MAX_SCANNED_EVENTS", 5)
     assert FileRecords(c, len(c.trace)).find_last(disk).names == ("cat", "dog")
     assert FileRecords(c, start).find_last(disk).names == ("cat",)
+
+
+@pytest.mark.slow
+def test_the_small_map_beside_a_tasks_files_has_the_disks_too():
+    c = Cluster(nodes=2)
+    c.terminal(LOCAL)
+    view = views.architecture(c)
+    assert ORDERS in read_disks(view.kind.draw_small(view.frame, 420))

@@ -100,3 +100,8 @@ def test_an_ending_keeps_an_older_problem_behind_details(stage):
     assert "typo" not in sentence.inner_text() and stage.layout_problems() == []
     sentence.get_by_role("button", name="Details of this ending").click()
     assert "ngnix cannot be pulled" in sentence.inner_text()
+    stage.page.keyboard.press("Escape")
+    assert "ngnix" not in sentence.inner_text()
+    sentence.get_by_role("button", name="Details of this ending").click()
+    stage.root.locator(".kl-place").click()
+    assert "ngnix" not in sentence.inner_text()

@@ -13,7 +13,7 @@ from kubelab.views.architecture_view.picture import control_plane, network, path
 from kubelab.views.architecture_view.picture.disks import draw_disks
 from kubelab.views.architecture_view.picture.fleet import draw_fleet
 from kubelab.views.architecture_view.picture.nodes import draw_nodes
-from kubelab.views.architecture_view.picture.pods import Ports
+from kubelab.views.architecture_view.picture.pods import ROW, Ports
 from kubelab.views.architecture_view.picture.zones import (
     draw_zonal_disks,
     draw_zones,
@@ -264,7 +264,7 @@ def _draw_messages(picture: Picture, layout: Layout, data: Frame) -> None:
             if _get_box(client) == layout.column:
                 anchor = _find_free_corner(picture, layout, data)
         elif source.kind == target.kind == "component" and "/" in source.key:
-            points = _route_within_node(start, end)
+            points = _route_within_node(picture, start, end)
             # The label goes above the node, after that of the watch which brought the pod.
             node = layout.nodes[source.key.partition("/")[2]]
             x, y = _get_middle(layout.route_to_api(node))
@@ -299,11 +299,17 @@ def _draw_messages(picture: Picture, layout: Layout, data: Frame) -> None:
         )
 
 
-def _route_within_node(start: Box, end: Box) -> list[Point]:
+def _route_within_node(picture: Picture, start: Box, end: Box) -> list[Point]:
     if start.y > end.y:
-        return _route_within_node(end, start)[::-1]
+        return _route_within_node(picture, end, start)[::-1]
     if start.y < end.y:
         return [(start.x + 5, start.bottom), (start.x + 5, end.cy), (end.x, end.cy)]
+    pods = (_get_box(one) for one in picture.pieces if one.kind == "Pod")
+    left, right = sorted((start, end), key=lambda box: box.x)
+    if any(left.x < one.cx < right.right and 0 < one.cy - start.bottom < ROW for one in pods):
+        # The first line of a list of pods leaves no room for a loop.
+        y = start.bottom + 4
+        return [(start.cx, start.bottom), (start.cx, y), (end.cx, y)]
     y = start.bottom + 9
     return [(start.cx, start.bottom), (start.cx, y), (end.cx, y), (end.cx, end.bottom)]
 

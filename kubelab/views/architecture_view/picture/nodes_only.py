@@ -1,11 +1,13 @@
-"""Draw only the map's nodes and their pods, for the little room beside a task's file."""
+"""Draw only the map's nodes, pods and disks, for the little room beside a task's file."""
 
 from __future__ import annotations
 
+from kubelab.views.architecture_view.facts.disk_rows import DiskRow
 from kubelab.views.architecture_view.facts.pod_rows import Relevance
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import MAX_DETAILED_NODES, Box, split_row
 from kubelab.views.architecture_view.picture import pods
+from kubelab.views.architecture_view.picture.disks import draw_disks, list_disks_on, measure_disks
 from kubelab.views.architecture_view.picture.fleet import draw_fleet
 from kubelab.views.architecture_view.picture.nodes import label_node, list_notes, list_own_pods
 from kubelab.views.architecture_view.picture.pieces import choose_wording, draw_outline
@@ -28,7 +30,13 @@ def draw_nodes_only(data: Frame, width: float) -> Picture:
     groups = [_simplify(list_own_pods(node)) for node in nodes]
     crowd = pods.measure_crowd([*groups, waiting])
     for node, group, box in zip(nodes, groups, boxes, strict=False):
-        pods.draw_pods(picture, _draw_node(picture, box, data, node), data, group, crowd)
+        area, disks = _draw_node(picture, box, data, node), _list_disks(data, node)
+        h = measure_disks(disks, area.w - 4, 0) if disks else 0
+        above = Box(area.x, area.y, area.w, area.h - h)
+        ports = pods.draw_pods(picture, above, data, group, crowd)
+        if disks:
+            shelf = Box(area.x + 4, above.bottom, area.w - 4, h)
+            draw_disks(picture, shelf, disks, ports, "tint-alarm" if node["failed"] else "paper")
     if waiting:
         box = boxes[-1]
         title = draw_label(8, 17, "No node", box.w - 12, size=12, fill="muted")
@@ -44,6 +52,12 @@ def _simplify(rows: list[Frame]) -> list[Frame]:
         pod | {"caption": pod["workload"], "mark": "", "note": [], "relevance": _rank(pod)}
         for pod in existing
     ]
+
+
+def _list_disks(data: Frame, node: Frame) -> list[DiskRow]:
+    """Keep the disks that exist, without the marks of their story."""
+    disks = list_disks_on(data, node["name"])
+    return [{**disk, "mark": ""} for disk in disks if disk["mark"] != GONE]
 
 
 def _rank(pod: Frame) -> Relevance:

@@ -38,7 +38,7 @@ export function watchKeys({ root, parts, open, send, toggle }, signal) {
         parts.tools.closeMenu();
         return;
       }
-      if (parts.questions.closeList()) return;
+      if (parts.sentence.details?.close() || parts.questions.closeList()) return;
       const panel = ["help", "details"].find((name) => open[name]);
       if (panel) {
         toggle(panel);

@@ -29,7 +29,13 @@ function buildDetails(text) {
     "aria-label": "Details of this ending",
     "aria-expanded": "false",
   });
-  return { text, opener, list };
+  // Returns false if the list is closed already.
+  function close() {
+    const wasOpen = !list.hidden;
+    show(false);
+    return wasOpen;
+  }
+  return { text, opener, list, close };
 }
 
 export function showSentence(box, head) {

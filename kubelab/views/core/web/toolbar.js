@@ -82,7 +82,8 @@ export function controls(send, toggle, playback) {
     again.toggleAttribute("data-next", isSpent && hasMoved);
     main.toggleAttribute("data-leads-back", Boolean(head.leads_back));
     player.toggleAttribute("data-opening", opensAtEnd);
-    bar.dataset.wide ??= String(opensAtEnd);
+    // Once the button has had long words, it stays wide, so that it does not shrink under the pointer.
+    if (opensAtEnd) bar.dataset.wide = "true";
   }
   const fullScreen = panel("Full screen", "fullScreen");
   const player = make(

@@ -182,6 +182,8 @@ export function render({ model, el, signal }) {
     (event) => {
       for (const menu of root.querySelectorAll(":is(.kl-more, .kl-task-menu)[open]"))
         if (!event.composedPath().includes(menu)) menu.open = false;
+      const { opener, list, close } = parts.sentence?.details ?? {};
+      if (!event.composedPath().some((one) => one === opener || one === list)) close?.();
     },
     { signal },
   );

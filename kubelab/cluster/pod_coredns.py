@@ -110,7 +110,8 @@ class DnsStartup:
             process.exit(1)
             return None
         if text is not None:
-            self.differences += config.compare(loaded)
+            known = self.world.differences.get(NAME, ALL_NODES) if self.is_addon else ()
+            self.differences += config.keep_loop(known, loaded)
         if process.account() == ANONYMOUS and loaded.list_plugins(Kubernetes):
             self._exit(f"plugin/kubernetes: open {TOKEN_PATH}: no such file or directory")
             return None

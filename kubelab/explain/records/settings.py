@@ -16,7 +16,14 @@ from kubelab.network.load_balancer import is_manual
 from kubelab.node.kubelet.static_pods import VALID_POD
 from kubelab.sim.kernel import World
 from kubelab.sim.links import get_role
-from kubelab.sim.records.differences import ALL_NODES, CONTENTS, DATA, EMPTY_DATA, Difference
+from kubelab.sim.records.differences import (
+    ALL_NODES,
+    CONTENTS,
+    DATA,
+    EMPTY_DATA,
+    LOOPING,
+    Difference,
+)
 from kubelab.sim.records.reason_names import Reason
 
 # The reason of a problem that is a changed setting.
@@ -164,6 +171,11 @@ def name_setting(one: Difference) -> str:
 def describe_setting(one: Difference) -> str:
     """Say in a clause how a setting has changed."""
     name = name_setting(one)
+    if one.setting == CONTENTS and one.actual == LOOPING:
+        place = f"on line {one.line} of" if one.line else "in"
+        return f"the forward plugin {place} the Corefile sends queries back to CoreDNS in a loop"
+    if one.line:
+        return f"{name} skips line {one.line}, which does not begin with an IP address"
     if one.setting == EMPTY_DATA:
         return f"etcd started with an empty {one.file}, so every earlier object is lost"
     if one.setting in (CONTENTS, DATA):

@@ -17,6 +17,7 @@ from kubelab.network.dns.chain import Plugin, Routes, ServerBlock
 from kubelab.network.dns.controller import Controller
 from kubelab.network.dns.corefile import (
     BUILT_IN_COREFILE,
+    BUILT_IN_FILE,
     DEFAULT_COREFILE,
     NAME,
     PATH,
@@ -48,7 +49,13 @@ from kubelab.network.dns.plugins import (
     transfer,
     unsimulated,
 )
-from kubelab.sim.records.differences import ALL_NODES, CONTENTS, Difference, compare_settings
+from kubelab.sim.records.differences import (
+    ALL_NODES,
+    CONTENTS,
+    LOOPING,
+    Difference,
+    compare_settings,
+)
 from kubelab.sim.tree import freeze
 
 PLUGINS = (
@@ -117,7 +124,9 @@ class _Loader:
     def __init__(self, text: str, path: str, files: Files) -> None:
         self.text, self.path, self.files = text, path, files
         parser = Parser(text, path, files, PLUGINS)
-        self.parsed = parser.parse() or Parser(BUILT_IN_COREFILE, path, files, PLUGINS).parse()
+        self.parsed = (
+            parser.parse() or Parser(BUILT_IN_COREFILE, path, files, PLUGINS, BUILT_IN_FILE).parse()
+        )
         self.warnings = parser.warnings
         self.ignored: list[str] = []
         self.keys = [self._read_keys(block) for block in self.parsed]
@@ -245,10 +254,34 @@ def compare(config: Config) -> list[Difference]:
     old, new = _list_directives(_parse_default()), _list_directives(config.parsed)
     if DNS_PORT not in config.routes.ports:
         old["port"], new["port"] = str(DNS_PORT), ", ".join(map(str, config.routes.ports))
-    return compare_settings(NAME, ALL_NODES, config.path, old, new, old | new) + [
+    changes = compare_settings(NAME, ALL_NODES, config.path, old, new, old | new)
+    return [one._replace(line=_find_skipped_line(config, one)) for one in changes] + [
         Difference(NAME, ALL_NODES, config.path, setting, None, "set", is_simulated=False)
         for setting in config.ignored
     ]
+
+
+def _find_skipped_line(config: Config, change: Difference) -> int:
+    """Return the line of the first entry that a changed hosts plugin skips, or 0."""
+    skipped = (entry for one in config.list_plugins(hosts.Hosts) for entry in one.skipped)
+    own = (one for one in skipped if " ".join(one.words) in (change.actual or ""))
+    return next((one.line for one in own), 0) if change.setting.endswith("hosts") else 0
+
+
+def report_loop(error: str, line: int, path: str) -> Difference:
+    """Return what the cluster records when CoreDNS has detected a forwarding loop."""
+    return Difference(NAME, ALL_NODES, path, CONTENTS, "valid", LOOPING, error=error, line=line)
+
+
+def keep_loop(known: Sequence[Difference], config: Config) -> list[Difference]:
+    """Return a Corefile's differences, with the loop that an earlier server has found in it.
+
+    Otherwise, the cause of a crash loop would be unknown for a few seconds after each restart.
+    """
+    differences = compare(config)
+    earlier = [one._replace(event=0) for one in known if one.file == config.path]
+    is_same = [one for one in earlier if one.actual != LOOPING] == differences
+    return earlier if is_same else differences
 
 
 def report_rejection(error: CorefileError, path: str) -> Difference:

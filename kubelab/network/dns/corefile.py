@@ -46,6 +46,7 @@ DEFAULT_COREFILE = """.:53 {
 """
 # What CoreDNS runs if its Corefile is missing or has no server block.
 BUILT_IN_COREFILE = ".:53 {\n    whoami\n    log\n}\n"
+BUILT_IN_FILE = "CoreDNS's built-in Corefile"
 
 # A comment that touches the word before it ends at the next space, and not with its line.
 TOKEN = re.compile(r'#[^\n]*|"((?:[^"\\]|\\.)*)"?|([^\s#]+)\S*', re.DOTALL)
@@ -190,10 +191,12 @@ class Cursor:
 class Parser(Cursor):
     """Reads a Corefile once. If `known` is given, any other directive is an error."""
 
-    def __init__(self, text: str, path: str, files: Files, known: Container[str] | None) -> None:
+    def __init__(
+        self, text: str, path: str, files: Files, known: Container[str] | None, file: str = ""
+    ) -> None:
         super().__init__([], path)
         self.files, self.known = files, known
-        self.tokens = self._read(text)
+        self.tokens = self._read(text, file)
         self.snippets: dict[str, list[Token]] = {}
         self.imports = 0
         self.warnings: list[str] = []

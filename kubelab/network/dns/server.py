@@ -44,12 +44,12 @@ from kubelab.network.dns.plugins.ready import Ready
 from kubelab.network.dns.plugins.reload import format_checksum
 from kubelab.network.dns.slices import EndpointSliceIndex
 from kubelab.network.dns.sources import describe_source
-from kubelab.network.dns.trail import Failure, Outcome
+from kubelab.network.dns.trail import Failure, Outcome, read_trail
 from kubelab.network.dns.zone import build_entry, find_override, update_zone
 from kubelab.network.kernel import Kernel
 from kubelab.network.payloads import MAX_TRACED_ANSWERS, HttpRequest, HttpResponse, RequestOutcome
 from kubelab.sim.kernel import SECOND, Event, RoutineTimer
-from kubelab.sim.records.differences import ALL_NODES, Difference, list_notices
+from kubelab.sim.records.differences import ALL_NODES, LOOPING, Difference, list_notices
 from kubelab.sim.records.metrics import HEADERS, Family, format_metrics
 
 BUILD = "linux/amd64, go1.25.7, 1d2b3c4"
@@ -196,7 +196,7 @@ class CoreDNS(Client):
             summary = f"[ERROR] plugin/reload: Corefile changed but reload failed: {error}"
             self._reject(error, f"[ERROR] Restart failed: {error}", summary)
             return
-        differences = configuration.compare(self.config)
+        differences = configuration.keep_loop(self._get_differences(), self.config)
         self._record_differences(differences)
         self.note(reloaded=path)
         lines = (*self.config.warnings, format_checksum(text), "[INFO] Reloading complete")
@@ -217,6 +217,9 @@ class CoreDNS(Client):
         self.note(mistake=error.describe())
         for line in (*lines, *error.list_hints()):
             self.log(line)
+
+    def _get_differences(self) -> Sequence[Difference]:
+        return self.world.differences.get(NAME, ALL_NODES) if self.is_addon else ()
 
     def _record_differences(self, differences: list[Difference]) -> None:
         if self.is_addon:
@@ -502,12 +505,24 @@ class CoreDNS(Client):
             self.address, self.address, key[0], "UDP", question, self.name, token, FORWARD_SECONDS
         )
 
+    def record_loop(self, name: str, error: str) -> None:
+        """Record the line that has forwarded a probe which has come back."""
+        sent = (one for one, _ in self.pending.values() if one.query.name.lower() == name)
+        trails = (read_trail({"trail": one.steps, "blocks": one.routes.record}) for one in sent)
+        steps = filter(None, (trail.find(Outcome.FORWARDED) for trail in trails))
+        line = next((one.line.number for one in steps if one.line and not one.line.file), 0)
+        found = configuration.report_loop(error, line, self.config.path)
+        self._record_differences([*configuration.compare(self.config), found])
+
     def _on_probe_result(
         self, key: tuple[int, str], seconds_left: float, outcome: RequestOutcome
     ) -> None:
         left = seconds_left - FORWARD_SECONDS - loop.RETRY_SECONDS
         if outcome.ok or left <= 0:
             self.probes.pop(key, None)
+            if not self.probes and any(one.actual == LOOPING for one in self._get_differences()):
+                # The loop has been broken elsewhere, such as in the node's resolv.conf.
+                self._record_differences(configuration.compare(self.config))
         else:
             self.after(loop.RETRY_SECONDS, "probe", key, left, background=True)
 

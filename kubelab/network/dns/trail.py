@@ -19,6 +19,7 @@ class Outcome(StrEnum):
     REWRITTEN = "rewritten"  # name, to
     FELL_THROUGH = "fell-through"  # name
     EXCEPTED = "excepted"  # name
+    SKIPPED = "skipped"  # name, and word, which a hosts entry has in the place of its address
     SEARCHED = "searched"  # name, which autopath tries next
     LOOKED_UP = "looked-up"  # name and type of an alias's target, whose steps follow
     # `skipped` has the host and port of each server that could have come first, but is down.

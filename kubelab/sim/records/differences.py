@@ -13,6 +13,8 @@ from typing import NamedTuple
 
 # The setting that stands for a whole file. Its values are descriptions, never the file's text.
 CONTENTS = "contents"
+# The contents of a Corefile with which CoreDNS has received its own query back.
+LOOPING = "looping"
 # The setting of an etcd member that has lost its data and started empty. The file is its directory.
 EMPTY_DATA = "empty-data"
 # The setting of an etcd member whose database has been removed, damaged or replaced.
@@ -31,6 +33,7 @@ class Difference(NamedTuple):
         actual: The current value, or None if the setting was removed.
         error: The error that this difference causes, if it is what makes the component fail.
         event: The event in which the difference was first recorded.
+        line: In a Corefile, the line that causes a loop, or else the entry that CoreDNS skips.
     """
 
     component: str
@@ -42,6 +45,7 @@ class Difference(NamedTuple):
     is_simulated: bool = True
     error: str = ""
     event: int = 0
+    line: int = 0
 
     @property
     def is_failure(self) -> bool:

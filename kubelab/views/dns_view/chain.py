@@ -31,6 +31,7 @@ DOWN_TEXTS = {
     Outcome.REWRITTEN: "Asks instead for {to}",
     Outcome.FELL_THROUGH: "Has no answer, and falls through",
     Outcome.EXCEPTED: "Makes an exception",
+    Outcome.SKIPPED: "Skips an invalid entry",
     Outcome.SEARCHED: "Tries {name}",
     Outcome.LOOKED_UP: "Looks up the target {name}",
     Outcome.FORWARDED: "Forwards it to {upstream}",
@@ -136,6 +137,9 @@ def _iter_rows(steps: Sequence[Step], event: Event, marked: Step | None) -> Iter
         yield _build_row(None, ending, depth, "acted", event, marked)
     for at, directive in enumerate(directives):
         done = [one for one in own if one.directive == directive]
+        if any(one.outcome is Outcome.SKIPPED for one in done):
+            # A row has room for one setting, and the entry says more than `fallthrough`.
+            done = [one for one in done if one.outcome is not Outcome.FELL_THROUGH]
         state: State = "acted" if done else "passed" if at < reached else "unreached"
         yield _build_row(directive, done, depth, state, event, marked)
         for step in done:

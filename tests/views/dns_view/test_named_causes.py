@@ -397,11 +397,11 @@ def test_the_ending_and_diagnose_give_the_same_cause(edit, name):
 
 
 @pytest.mark.slow
-def test_a_coredns_that_is_down_is_quoted():
+def test_a_forwarding_loop_is_named_with_its_line():
     c = build_cluster()
     store_corefile(c, get_corefile(c).replace("/etc/resolv.conf", "127.0.0.1"))
     c.dns.resolve("web", pod="client")
-    assert "CoreDNS logs: [FATAL] plugin/loop" in views.dns(c).told
+    assert "line 13 of the Corefile sends queries back to CoreDNS in a loop" in views.dns(c).told
 
 
 def store_edit(c, *lines, seconds=125):

@@ -17,6 +17,7 @@ from kubelab.explain.traffic.dns.record import (
     name_upstream,
     strip_dot,
 )
+from kubelab.network.dns.corefile import BUILT_IN_FILE
 from kubelab.network.dns.trail import REPLIES, Failure, Line, Outcome, Step, Trail
 from kubelab.network.dns.upstream import PUBLIC_NAME, PUBLIC_RESOLVERS, SERVER
 from kubelab.network.resolvconf import CLUSTER_DOMAIN
@@ -51,6 +52,8 @@ def is_edited(step: Step) -> bool:
 
 def is_specific(trail: Trail) -> bool:
     """Check whether an edited line was written for a query's name, rather than for all names."""
+    if trail.find(Outcome.SKIPPED):
+        return True
     step = trail.deciding or trail.find(Outcome.FORWARDED)
     if step is None or step.block is None or not is_edited(step):
         return False
@@ -74,6 +77,9 @@ def explain_answer(query: Query) -> Cause | None:
     """Name the cache or the edited line that an answer comes from, if it does."""
     trail = query.trail
     reply = trail.reply
+    if (entry := trail.find(Outcome.SKIPPED)) and entry.line:
+        why = f"The hosts plugin skips its entry on {name_line(entry.line)}."
+        return Cause(Decider.LINE, "", f"{why} {_explain_skipped(entry)}", query, entry.line)
     if reply and reply.outcome is Outcome.CACHED:
         why = f"CoreDNS got the answer from its cache, which keeps it for {_format_rest(reply)}."
         return Cause(Decider.CACHE, why=why, query=query, line=_get_edited_line(reply))
@@ -116,12 +122,20 @@ def describe_unsimulated(trail: Trail) -> str:
     ignored = next((one for one in directives if not one.is_simulated), None)
     if ignored is None:
         return ""
+    if ignored.line.file == BUILT_IN_FILE:
+        return (
+            "The Corefile has no server block, so CoreDNS runs its built-in one, "
+            f"whose plugin {ignored.plugin} is not simulated."
+        )
     return f"{name_line(ignored.line, 'Line')} ({ignored.plugin}) is not simulated."
 
 
 def explain_failure(record: LookupRecord, query: Query, depth: int = 0) -> Cause | None:
     """Explain a query that a plugin has failed, or for which an edited line gave no record."""
     trail = query.trail
+    if (skipped_entry := trail.find(Outcome.SKIPPED, depth=depth)) and skipped_entry.line:
+        title = f"the hosts plugin skips its entry on {name_line(skipped_entry.line)}"
+        return blame_line(record, query, skipped_entry, title, _explain_skipped(skipped_entry))
     forwarded = trail.find(Outcome.FORWARDED, depth=depth)
     step = trail.find(*REPLIES, depth=depth)
     if forwarded and (step is None or step.values.get("reason") == Failure.NO_UPSTREAM):
@@ -214,6 +228,13 @@ def blame_line(
     setting = record.problems.settings.find("coredns", [plugin or step.plugin])
     problem = setting and blame_setting(setting)._replace(text=title, brief=title, detail=why)
     return Cause(Decider.LINE, title, why, query, step.line, problem)
+
+
+def _explain_skipped(step: Step) -> str:
+    word = step.values["word"]
+    if strip_dot(word.lower()) == strip_dot(step.values["name"].lower()):
+        return "An entry must have its IP address first, and then the names."
+    return f"An entry must begin with an IP address, which {word} is not."
 
 
 def _explain_failed_step(record: LookupRecord, query: Query, step: Step) -> Cause:

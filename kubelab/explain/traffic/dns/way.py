@@ -17,6 +17,7 @@ from kubelab.explain.traffic.dns.record import LookupRecord, Query
 from kubelab.explain.traffic.packets import Failure, name_root_cause
 from kubelab.network.dns.resolver import PORT
 from kubelab.network.resolvconf import CLUSTER_DNS
+from kubelab.sim.records.differences import LOOPING
 from kubelab.sim.records.reason_names import Reason
 
 MAX_LOG_LINES, MAX_ERROR_LENGTH = 5, 260
@@ -58,6 +59,8 @@ def explain_silence(record: LookupRecord, query: Query) -> Cause:
 def _explain_outage(record: LookupRecord, problem: Problem) -> str:
     """Quote the error that keeps CoreDNS from starting or from becoming ready, if it has one."""
     root = problem.root
+    if root.setting and root.setting.actual == LOOPING:
+        return f"CoreDNS exits, because {root.text}."
     if root.setting and root.setting.component == "coredns" and root.setting.error:
         return f"CoreDNS does not start: {root.setting.error.rstrip('.')}."
     if record.hides_causes or root.subject.kind != "Pod":

@@ -1,7 +1,8 @@
 """The `hosts` plugin, which serves the names in its own block and in a hosts file.
 
 An unknown name in its zones gets SERVFAIL unless `fallthrough` is set, whereas an unknown reverse
-name is always passed on. The file is read again every five seconds by default.
+name is always passed on. The file is read again every five seconds by default. A line that does
+not begin with an address is skipped without an error, so only a query's trail mentions it.
 
 Upstream: plugin/hosts in CoreDNS.
 """
@@ -22,7 +23,7 @@ from kubelab.network.dns.names import (
     match_zone,
     normalize_name,
 )
-from kubelab.network.dns.trail import Failure
+from kubelab.network.dns.trail import Failure, Outcome
 from kubelab.network.dns.wire import Query
 from kubelab.network.payloads import ResourceRecord
 
@@ -35,6 +36,15 @@ class Entry(NamedTuple):
     type: str
     data: str
     place: Place | None
+
+
+class SkippedEntry(NamedTuple):
+    """A line in the plugin's block that does not begin with an address."""
+
+    words: tuple[str, ...]
+    place: Place
+    # The number of the line, or 0 if it was imported.
+    line: int
 
 
 # The entries by name, and the PTR entries by address.
@@ -52,6 +62,7 @@ class Hosts(Plugin):
     fallthrough: Fallthrough = NO_FALLTHROUGH
     has_reverse: bool = True
     reload_seconds: float = 5
+    skipped: tuple[SkippedEntry, ...] = ()
 
     def _find(self, key: str, text: str) -> list[Entry]:
         return [*_parse_file(text, self.zones).get(key, ()), *self.inline.get(key, ())]
@@ -68,6 +79,9 @@ class Hosts(Plugin):
         key = extract_address_from_reverse(name) if is_reverse else name
         entries = self._find(key, self.text if text is None else text)
         if not entries:
+            for words, place, _ in self.skipped:
+                if name in (normalize_name(word).lower() for word in words):
+                    chain.record(Outcome.SKIPPED, place, name=query.name, word=words[0])
             if is_reverse or self.fallthrough.passes(chain, query):
                 return None
             return chain.fail(query, Failure.NOT_LISTED)
@@ -106,6 +120,7 @@ def setup(c: Controller) -> Iterator[Plugin]:
             c.warn(f"File does not exist: {path}")
         hosts = Hosts(place, c.to_zones(words[1:]), path, text or "", {})
         lines: list[tuple[str, Place]] = []
+        skipped = []
         for setting in c.iter_settings():
             if setting == "fallthrough":
                 hosts = replace(hosts, fallthrough=Fallthrough(c.read_fallthrough(), c.place))
@@ -119,8 +134,13 @@ def setup(c: Controller) -> Iterator[Plugin]:
                 # Entries must come before `fallthrough`.
                 raise c.make_property_error()
             else:
-                lines.append((" ".join([setting, *c.read_arguments()]), c.place))
-        yield replace(hosts, inline=_build_table(lines, hosts.zones))
+                entry = setting, *c.read_arguments()
+                lines.append((" ".join(entry), c.place))
+                if not is_address(setting.partition("%")[0]):
+                    skipped.append(
+                        SkippedEntry(entry, c.place, 0 if c.line.file else c.line.number)
+                    )
+        yield replace(hosts, inline=_build_table(lines, hosts.zones), skipped=tuple(skipped))
 
 
 def _read_ttl(c: Controller) -> int:

@@ -41,6 +41,7 @@ class Loop(Plugin):
             return None
         ends = f"{join_host_port(connection.address, connection.port)} -> :{connection.server_port}"
         problem = f'Loop ({ends}) detected for zone "{self.zone}"'
+        chain.server.record_loop(name, f'plugin/loop: Loop detected for zone "{self.zone}"')
         chain.server.exit_with_error(f'plugin/loop: {problem}, {HELP}. Query: "HINFO {name}"')
         return Drop()
 

@@ -27,6 +27,12 @@ class Page:
         self.live.received(self, {"command": command, **content}, [])
         return self.reply
 
+    def finish(self):
+        """Press End, and return the header once the page has stopped asking for more."""
+        while self.ask("finish") and self.head["searching"]:
+            pass
+        return self.head
+
     def select(self, kind, name):
         """Click an item of the picture or, as `Workbench.select` does, a tab or a question."""
         if kind in ("tab", "question"):

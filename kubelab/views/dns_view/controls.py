@@ -189,7 +189,7 @@ class DnsControls:
 
     def __init__(self, view: View, data: dict[str, Any]) -> None:
         self.view, self.data, self.draft = view, data, data["draft"]
-        shown = view.inner if self.draft and view.inner else view
+        self.shown = shown = view.inner if self.draft and view.inner else view
         self.moment = shown.cluster.at(event=shown.cursor.event)
         self.clients = list_clients(self.moment.list("Pod"))
         self.own = [key for key in self.clients if not key.startswith("kube-system/")]
@@ -225,13 +225,15 @@ class DnsControls:
             card["pod"] = replace(card["pod"], value=absent)
         others = [self._build_setting(Control("type", "Record type", "choice", options=TYPES))]
         if self.draft:
+            corefile = self.draft.get("corefile")
             card["action"] = Control(
                 "apply",
                 "Apply",
                 style="primary",
                 run=self._apply_draft,
                 hint=self.data["preview"],
-                then=self._show_reload if "corefile" in self.draft else self._show,
+                then=self._show if corefile is None else self._show_reload,
+                applies=None if corefile is None else (corefile_editor.FILE, corefile),
             )
         elif self.view.game is None:
             look_up = Control(
@@ -296,7 +298,7 @@ class DnsControls:
         is_answered = experiment is not None and experiment.has_given_verdict
         if self.view.game is not None or (is_exercise(cluster) and not is_answered):
             return []
-        if find_object(self.moment, "ConfigMap", COREDNS) is None:
+        if (config_map := find_object(self.moment, "ConfigMap", COREDNS)) is None:
             return []
 
         def preview(text: str) -> None:
@@ -305,10 +307,20 @@ class DnsControls:
 
         rows = self.data["chain"]["rows"] if self.data["chain"] else ()
         line = next((row["lines"][-1][0] for row in rows if row["is_deciding"] and row["lines"]), 0)
-        editor = corefile_editor.build_editor(cluster, self.draft.get("corefile"), line, preview)
-        if self._shows_chain():
+        loop = corefile_editor.find_faulty_line(self.shown.cluster)
+        draft = self.draft.get("corefile")
+        editor = corefile_editor.build_editor(cluster, draft, loop or line, preview)
+        # A Corefile that keeps CoreDNS from responding leaves no plugins to draw.
+        is_broken = loop or (self._shows_outage() and corefile_editor.is_edited(config_map))
+        if self._shows_chain() or (is_broken and not self.data["scene"]):
             return [replace(editor, style="link", at=("queries", -QUERIES_LINK_WIDTH, 0))]
         return [editor]
+
+    def _shows_outage(self) -> bool:
+        data = self.data
+        is_silent = data["result"] and not data["chain"] and not data["answers"]
+        is_down = not any(one["ready"] for one in data["servers"])
+        return bool(is_silent or is_down)
 
     def _shows_chain(self) -> bool:
         return bool(self.data["shows_chain"] and not (self.data["origin"] or self.data["scene"]))
@@ -450,6 +462,7 @@ class DnsControls:
         if commands := [*draft["commands"], *storing]:
             fork = rehearse(self.view.cluster, commands).fork
             query["pod"] = _find_successor(fork, query["pod"])
+            draft["skipped"] = corefile_editor.find_faulty_line(fork, is_fatal=False)
             twin = self.view.show_preview(fork, commands, **query, draft=draft)
         else:
             # The resolver takes ndots as an argument, so that the slider needs no new pod.

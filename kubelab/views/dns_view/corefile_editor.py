@@ -14,6 +14,8 @@ from kubelab.explain.records.corefile import (
     list_running_servers,
 )
 from kubelab.explain.records.holds import find_subject
+from kubelab.network.dns.corefile import DEFAULT_COREFILE, NAME
+from kubelab.sim.records.differences import ALL_NODES
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls.control import Control
 from kubelab.views.core.controls.manifest_files import ManifestCommand
@@ -29,11 +31,11 @@ KEPT_METADATA = ("name", "namespace", "labels", "annotations")
 def build_editor(
     cluster: ClusterLike, draft: str | None, line: int, preview: Callable[[str], object]
 ) -> Control:
-    """Return the control that opens the stored Corefile, or a draft of it, at a line."""
+    """Return the control that opens the Corefile at a line. `draft` is the previewed text."""
 
     def list_fields() -> list[Control]:
-        text = get(_get_config_map(cluster), "data", FILE, default="") if draft is None else draft
-        return [Control("text", FILE, "area", text, file=(FILE, line))]
+        text = get(_get_config_map(cluster), "data", FILE, default="")
+        return [Control("text", FILE, "area", text, text=draft or "", file=(FILE, line))]
 
     def submit(_: object, text: str) -> None:
         text = text.removeprefix("\ufeff").replace("\r\n", "\n")
@@ -46,6 +48,7 @@ def build_editor(
         "Edit the Corefile…",
         "form",
         text="Preview",
+        previews=True,
         fields=list_fields,
         apply=submit,
         check=lambda text: list_errors(cluster, text),
@@ -60,6 +63,16 @@ def list_errors(cluster: ClusterLike, text: str) -> list[tuple[int, str]]:
     # An error gives its place as FILE:LINE, or else kubelab adds it in parentheses.
     place = re.search(rf"(?:{FILE}:|\(line )(\d+)", error)
     return [(int(place[1]) if place else 0, f"CoreDNS would not start: {error}")] if error else []
+
+
+def find_faulty_line(cluster: ClusterLike, *, is_fatal: bool = True) -> int:
+    """Return the line of a forwarding loop or, if not `is_fatal`, of a skipped entry, or 0."""
+    differences = cluster.world.differences.get(NAME, ALL_NODES)
+    return next((one.line for one in differences if one.line and one.is_failure == is_fatal), 0)
+
+
+def is_edited(config_map: Obj) -> bool:
+    return bool(get(config_map, "data", FILE) != DEFAULT_COREFILE)
 
 
 def list_commands(cluster: ClusterLike, text: str) -> list[str]:

@@ -146,10 +146,21 @@ export class DraftEditor extends FileEditor {
     else this.keep();
     this.key = createDraftKey();
     this.restored = record;
-    this.open(record.text, this.isYaml);
+    this.setText(record.text);
+    this.focus();
+  }
+
+  setText(text) {
+    this.open(text, this.isYaml);
     this.onInput();
     this.drawOffers();
-    this.focus();
+  }
+
+  // Delete the drafts of a text that has been applied after its editor was closed.
+  forgetDrafts(path, text) {
+    const isApplied = (one) => one.path === path && !one.isSaved && isSameText(one.text, text);
+    for (const store of [new DraftStore(true), this.privateStore])
+      for (const { key } of store.list().filter(isApplied)) store.delete(key);
   }
 
   deleteOffer(record) {

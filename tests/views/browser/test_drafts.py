@@ -10,6 +10,7 @@ from kubelab.node.runtime.filesystem.files import DiskFull
 from kubelab.tools.terminal.files import TerminalFiles
 from tests.support.tiers import mark_others
 from tests.views.browser.bench import Bench
+from tests.views.dns_view.scenes import build_cluster, get_corefile
 
 pytestmark = pytest.mark.browser
 
@@ -324,3 +325,32 @@ def test_a_lost_kernel_is_named_beside_any_button(tab, host, names):
         notice, button = tab.press(name).notice.bounding_box(), tab.button(name).bounding_box()
         assert abs(notice["y"] - button["y"]) < notice["height"] + 10
         assert notice["x"] <= button["x"] + button["width"] / 2 <= notice["x"] + notice["width"]
+
+
+def open_corefile(tab):
+    tab.page.locator(".kl-more > summary").click()
+    return tab.press("Edit the Corefile…")
+
+
+def test_a_corefile_stays_a_draft_until_it_is_applied_or_discarded(tab):
+    cluster = build_cluster()
+    stored, edited = get_corefile(cluster), get_corefile(cluster) + "# edited\n"
+    open_corefile(tab.show(views.dns(cluster).widget)).field.fill(edited)
+    tab.page.reload()
+    assert open_corefile(tab.show(tab.widget)).text == edited
+    assert open_corefile(tab.press("Preview").type("kubectl get svc")).text == edited
+    assert open_corefile(tab.press("Preview").press("Leave the preview")).text == edited
+    # Inside the preview, Cancel discards only what has been typed since.
+    open_corefile(tab.press("Preview")).field.fill("junk")
+    assert tab.press("Cancel").stored == [edited] and get_corefile(cluster) == stored
+    assert tab.press("Apply").stored == [] and get_corefile(cluster) == edited
+    open_corefile(tab).field.fill(stored)
+    assert tab.press("Cancel").stored == [] and open_corefile(tab).text == edited
+
+
+def test_the_up_arrow_recalls_every_command_after_a_reload(tab):
+    tab.show(create_widget("workbench")).type("echo one").type("echo two").page.reload()
+    field = tab.show(tab.widget).page.get_by_label("Command line")
+    for command in ("echo two", "echo one"):
+        field.press("ArrowUp")
+        assert field.input_value() == command

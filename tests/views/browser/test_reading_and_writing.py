@@ -70,11 +70,16 @@ def test_a_manifest_is_indented_corrected_and_applied(stage, view):
     for key in ("Control+a", "Tab", "Tab", "Shift+Tab", "Shift+Tab", "Escape", "Shift+Tab"):
         keys.press(key)
     assert field.input_value() == text and get_focus(stage) != "File contents"
-    assert bench.press("Save and apply").error.startswith("Line 8: Write image instead of imag.")
+    problem = stage.root.locator(".ke-problem")
+    assert problem.inner_text().startswith("Line 8: Write image instead of imag.")
     assert stage.root.locator(".ke-wrong").inner_text().strip() == "imag: nginx"
     # A control ends the command that waits for the file.
     bench.use("power-node-1", False).type("nano a.yaml")
     assert field.input_value() == text
+    assert bench.press("Save and apply").command == "kubectl apply -f ~/a.yaml"
+    assert view.cluster.terminal_session.read_file("a.yaml") == f"{text}\n"
+    assert "a" not in [pod["metadata"]["name"] for pod in view.cluster.list("Pod", "default")]
+    bench.type("nano a.yaml")
     field.fill(text.replace("imag", "image"))
     assert bench.press("Save and apply").command == "kubectl apply -f ~/a.yaml"
     assert view.cluster.get("pod/a") and get_focus(stage) == "Command line"

@@ -3,6 +3,7 @@
 import pytest
 
 from kubelab import views
+from kubelab.explain.health.problems import Problems
 from kubelab.views.core.controls.journal import get_journal
 from tests.support.page import Page
 from tests.views.dns_view.scenes import (
@@ -75,3 +76,59 @@ def test_a_task_and_a_quiz_have_no_editor():
     assert "edit-corefile" not in Page(views.dns(c, "web", play=True)).live.view.drawn_controls
     get_journal(c).is_task = True
     assert "edit-corefile" not in open_page(c)[0].drawn_controls
+
+
+def apply_corefile(page, text):
+    assert not page.use("edit-corefile", {"text": text})
+    previewed = "{what} {why}".format_map(page.head["sentence"])
+    assert not page.use("apply")
+    return previewed, page.finish()["sentence"]["text"]
+
+
+def find_editor_line(page):
+    """Return the line at which the editor opens, which must be offered on the picture."""
+    assert "edit-corefile" in [one["name"] for one in page.head["controls"]["picture"]]
+    return page.ask("control", name="edit-corefile", phase="open")["form"]["fields"][0]["file"][1]
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "line"),
+    [
+        ("/etc/resolv.conf", "127.0.0.1", 13),
+        (".:53 {", "corp:53 {\n    loop\n    forward . 127.0.0.1\n}\n.:53 {", 3),
+    ],
+)
+def test_a_loop_is_named_and_mended_where_it_broke(old, new, line):
+    c = build_cluster()
+    original, (_, page) = get_corefile(c), open_page(c, "web")
+    apply_corefile(page, add_lines(original, SECOND_NAME))
+    for sentence in apply_corefile(page, original.replace(old, new)):
+        assert f"line {line} of the Corefile sends queries back to CoreDNS in a loop" in sentence
+    # The cause stays known while a restarted container has yet to detect the loop again.
+    for _ in range(45):
+        c.run(1)
+        assert [one.setting.line for one in Problems(c).failed_settings] == [line]
+    assert find_editor_line(page) == line
+    apply_corefile(page, original)
+    assert c.dns.resolve("web", pod="client").answers and not Problems(c).failed_settings
+
+
+@pytest.mark.parametrize(
+    ("entry", "reason"),
+    [("10.20.0.500 db.corp", "which 10.20.0.500 is not"), ("db.corp 10.20.0.5", "address first")],
+)
+def test_a_skipped_hosts_entry_is_named_with_its_line(entry, reason):
+    c = build_cluster()
+    text = add_lines(get_corefile(c), "hosts {", entry, "fallthrough", "}")
+    _, page = open_page(c, "db.corp")
+    previewed, ending = apply_corefile(page, text)
+    assert "skips its entry on line 8" in previewed and reason in previewed
+    assert "skips line 8" not in previewed and "skips line 8" in ending
+    page.use("look-up")
+    assert reason in page.finish()["sentence"]["text"] and find_editor_line(page) == 8
+
+
+def test_an_empty_corefile_is_not_explained_by_a_line_that_it_lacks():
+    c = store_corefile(build_cluster(), "", 50)
+    told = open_page(c, "web")[0].told
+    assert "The Corefile has no server block" in told and "of the Corefile" not in told

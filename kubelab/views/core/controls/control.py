@@ -39,8 +39,8 @@ class Control:
 
     Attributes:
         name: The identifier, which is unique in its view or, for a field, in its form.
-        text: The readout of a range, the label of the button that submits a form, or what a still
-            picture shows in the place of a menu.
+        text: The readout of a range, the label of the button that submits a form, what a still
+            picture shows in the place of a menu, or the text of an `area` that is being previewed.
         fields: The entries of a menu or the fields of a form, or a function that returns them.
         run: The commands, or a pure function that builds them from the value. A form passes a
             keyword for each field. A control without `run` only changes its view, through `apply`
@@ -48,7 +48,9 @@ class Control:
         seconds: The time that passes after the commands.
         then: Moves the view afterward. It also receives the earlier length of the trace.
         keeps_failure: Whether a command that fails is a result to look at, and is not rolled back.
-        previews: Whether a range runs its commands on a fork while it is dragged.
+        previews: Whether a range runs its commands on a fork while it is dragged, or a form
+            only opens a preview, so that the editor keeps its text as a draft.
+        applies: The name and the text of such a draft, which this control makes real.
         submits: The name of a text field. If the user has edited it, this button submits that
             field instead, as Enter would, and shows its `text` as its label.
         file: For an `area` that is not a manifest, the file's name and the line at which it opens.
@@ -88,6 +90,7 @@ class Control:
     keeps_failure: bool = False
     shows_output: bool = False
     previews: bool = False
+    applies: tuple[str, str] | None = None
     place: str = "more"
     at: tuple[str, float, float] | None = None
     submits: str = ""

@@ -75,6 +75,8 @@ def run_control(live: LiveView, control: Control, content: Content) -> None:
         )
     live.show_result(view)
     live.reply["shows_output"] = control.shows_output
+    if control.applies:
+        live.reply["applied"] = control.applies
     if error and not dispatch.awaits_result(view, view.frame):
         live.report_refusal(error, content)
 

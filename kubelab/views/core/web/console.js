@@ -136,6 +136,7 @@ export function createConsole(send, dock) {
     latestStart = before ? before.nextSibling : editor.output.firstChild;
   }
   function receive(message) {
+    if (message.history) editor.history = message.history;
     if (message.screen !== undefined) {
       printScreen(message.screen);
       dock.fit();

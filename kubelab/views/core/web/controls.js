@@ -71,6 +71,7 @@ export function createControls({ root, parts, send, toggle, sizing }, svg, conne
     hasNewItem = false,
     edited = "null",
     manifestTicket = null,
+    isPreviewing = false,
     latest = {},
     selectionMenu = null,
     clicked = null;
@@ -158,13 +159,13 @@ export function createControls({ root, parts, send, toggle, sizing }, svg, conne
     const { folder, task_key: taskKey } = latest.console;
     const apply = formatApply(getTaskFileName(path), folder);
     const actions = { "Save and close": () => finish(true) };
-    if (apply) actions["Save and apply"] = () => panel.ifValid(() => finish(true, apply));
+    if (apply) actions["Save and apply"] = () => finish(true, apply);
     commandLine.output.collapse();
     const onCancel = () => finish(false);
     panel.open({ name: "file", title, path, text, taskKey, onCancel }, actions);
   }
   function editManifest(spec) {
-    const [{ name, label, value, file: [fileName, line] = [] }] = spec.fields;
+    const [{ name, label, value, text: previewed, file: [fileName, line] = [] }] = spec.fields;
     const item = spec.name.startsWith("selected-") && latest.selected;
     function submit() {
       const { ticket, text } = panel.request(true);
@@ -173,15 +174,22 @@ export function createControls({ root, parts, send, toggle, sizing }, svg, conne
       if (item) send({ command: "select", kind: item.kind, name: item.name });
       host.use(spec, { [name]: text });
     }
-    const onCancel = () => panel.settle(panel.request(false, closeForm));
+    function onCancel() {
+      if (!previewed) return panel.settle(panel.request(false, closeForm));
+      // The text that the picture previews is still to be applied, so only later edits go.
+      panel.editor.setText(previewed);
+      panel.close();
+    }
     // A command that waits for its file would otherwise block the command line for good.
     if (latest.console?.editor) send({ command: "type", kind: "close_editor" });
     const taskKey = latest.console?.task_key;
     const path = fileName ?? (item ? `${item.kind}/${item.name}.yaml` : "manifest.yaml");
     const file = { name: spec.name, title: label, path, text: value, taskKey };
     commandLine.output.collapse();
-    const isObject = Boolean(item || fileName);
-    panel.open({ ...file, isObject, onCancel }, { [spec.text ?? "Apply"]: submit });
+    isPreviewing = Boolean(spec.previews);
+    panel.open({ ...file, isObject: Boolean(item), onCancel }, { [spec.text ?? "Apply"]: submit });
+    // The preview may have been opened in another browser.
+    if (previewed && !panel.editor.isChanged) panel.editor.setText(previewed);
     panel.editor.goTo(line);
   }
   function showCell(code) {
@@ -210,8 +218,12 @@ export function createControls({ root, parts, send, toggle, sizing }, svg, conne
     const active = document.activeElement;
     const isOnObject = root.contains(active) && active.matches("g[data-name], .kl-form *");
     if (message.checked) panel.showErrors(message.checked);
-    if (message.used && panel.isOpen(message.used))
-      panel.settle({ ticket: manifestTicket, is_in_memory: true });
+    if (message.used && panel.isOpen(message.used)) {
+      // A preview saves nothing, so its text stays a draft.
+      if (isPreviewing) panel.close();
+      else panel.settle({ ticket: manifestTicket, is_in_memory: true });
+    }
+    if (message.applied) panel.editor.forgetDrafts(...message.applied);
     if (message.form?.fields[0]?.type === "area") editManifest(message.form);
     else if (message.form)
       form.open(message.form, {

@@ -89,9 +89,9 @@ export function createEditorPanel(root, connection, onResize, launch) {
     close();
     onClosed?.();
   }
-  // Go to the first error, or call a function if no line has one.
-  function ifValid(act) {
-    onChecked = act;
+  // Go to the first error, or show the refusal's own text if the check finds none.
+  function showRefusal(text) {
+    onChecked = () => editor.errors.length || note.replaceChildren(text);
     editor.checkAfter(null);
     check(editor.text);
   }
@@ -103,7 +103,6 @@ export function createEditorPanel(root, connection, onResize, launch) {
     if (act && first) editor.goTo(first[0]);
     else act?.();
   }
-  const showRefusal = (text) => ifValid(() => editor.errors.length || note.replaceChildren(text));
   const isOpen = (name) => Boolean(current) && current.name === name;
   return {
     box,
@@ -115,7 +114,6 @@ export function createEditorPanel(root, connection, onResize, launch) {
     request,
     settle,
     isOpen,
-    ifValid,
     showErrors,
     showRefusal,
   };

@@ -24,6 +24,7 @@ from kubelab.views.core.controls.control import Refused
 from kubelab.views.core.controls.dispatch import describe_console
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.controls.long_wait import LongWait
+from kubelab.views.core.controls.manifest_files import find_saved_path
 from kubelab.views.core.controls.plain import PLAIN_CONTROL
 from kubelab.views.core.desk import list_desks, lock_of
 from kubelab.views.core.drawing.names import use_names_of
@@ -452,10 +453,17 @@ class LiveView:
         self._sent_task = state
         return {"task": {key: new for key, new in state.items() if (key, new) not in sent.items()}}
 
-    def _take_screen(self) -> dict[str, str]:
-        """Return the text of the command line's screen, if it has changed."""
-        previous, self._screen = self._screen, get_journal(self.view.owner.cluster).screen
-        return {} if previous == self._screen else {"screen": self._screen}
+    def _take_screen(self) -> dict[str, object]:
+        """Return the command line's screen if it has changed, and its history for a new page."""
+        journal = get_journal(self.view.owner.cluster)
+        previous, self._screen = self._screen, journal.screen
+        if previous == self._screen:
+            return {}
+        session = None if previous else journal.get_session()
+        if session is None:
+            return {"screen": self._screen}
+        history = [line for line in session.history if not find_saved_path(line)]
+        return {"screen": self._screen, "history": history}
 
     def update_page_count(self, more: int) -> None:
         """Record that a page started or stopped displaying the view, as when its output is

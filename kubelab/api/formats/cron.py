@@ -2,7 +2,7 @@
 
 A schedule has five fields: minute, hour, day of the month, month, day of the week; each is a list
 of numbers, names, ranges and steps. If both days are restricted, either may match. `next_after`
-goes day by day, so that a schedule of once a year is found quickly, and gives up after five years.
+skips most of a day at once, so that a yearly schedule is found quickly. It gives up after 5 years.
 `@every 90m` counts from the last time instead.
 
 Upstream: ParseStandard in github.com/robfig/cron/v3, whose error messages these are.
@@ -63,17 +63,26 @@ class Schedule(NamedTuple):
         return by_day or by_weekday
 
     def next_after(self, moment: datetime) -> datetime | None:
-        """Return the first scheduled time strictly after `moment`, in the same time zone."""
-        start = moment.replace(second=0, microsecond=0) + timedelta(minutes=1)
-        day = start.replace(hour=0, minute=0)
-        for _ in range(366 * MAX_SEARCH_YEARS):
-            if self.matches_day(day):
-                for hour in self.hours:
-                    for minute in self.minutes:
-                        candidate = day.replace(hour=hour, minute=minute)
-                        if candidate >= start:
-                            return candidate
-            day += timedelta(days=1)
+        """Return the first scheduled time strictly after `moment`, in the same time zone.
+
+        The search advances in absolute time. When the clocks change, it therefore never meets a
+        skipped time, and meets a repeated one twice.
+        """
+        start = moment.astimezone(UTC).replace(second=0, microsecond=0)
+        instant, end = start + timedelta(minutes=1), start + timedelta(days=366 * MAX_SEARCH_YEARS)
+        while instant < end:
+            local = instant.astimezone(moment.tzinfo)
+            if not self.matches_day(local):
+                # This stops short of midnight, because the day may lack an hour or two.
+                minutes = 60 * max(1, 21 - local.hour) - local.minute
+            elif local.hour not in self.hours:
+                minutes = 60 - local.minute
+            elif local.minute not in self.minutes:
+                later = (one for one in self.minutes if one > local.minute)
+                minutes = next(later, 60) - local.minute
+            else:
+                return local
+            instant += timedelta(minutes=minutes)
         return None
 
 
@@ -84,7 +93,8 @@ class ConstantDelaySchedule(NamedTuple):
 
     def next_after(self, moment: datetime) -> datetime | None:
         """Return the next scheduled time after `moment`."""
-        return moment.replace(microsecond=0) + timedelta(seconds=self.seconds)
+        start = moment.astimezone(UTC).replace(microsecond=0)
+        return (start + timedelta(seconds=self.seconds)).astimezone(moment.tzinfo)
 
 
 @lru_cache(maxsize=256)

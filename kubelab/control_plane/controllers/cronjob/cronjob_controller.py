@@ -168,7 +168,8 @@ class CronJobController(Controller):
         moment, due, missed = to_datetime(earliest).astimezone(now.tzinfo), None, 0
         while True:
             next_time = schedule.next_after(moment)
-            if next_time is None or next_time > now:
+            # Python compares two times of one zone by their clocks, which can be set back.
+            if next_time is None or to_ns(next_time) > to_ns(now):
                 break
             moment = due = next_time
             missed += 1
@@ -268,11 +269,15 @@ class CronJobController(Controller):
     def _cleanup_finished_jobs(self, owner: Obj, jobs: list[Obj]) -> bool:
         """Delete the finished Jobs beyond the history limits, and return whether there were any."""
         surplus: list[tuple[Obj, str, int]] = []
+        # A Job is deleted only once the status has its outcome, even with a limit of 0.
+        active = {ref["uid"] for ref in get(owner, "status", "active", default=())}
         for type_, field, default in HISTORY:
             ended = [job for job in jobs if is_condition_true(job, type_)]
             ended.sort(key=lambda job: (get(job, "status", "startTime", default=""), name_of(job)))
             keep = owner["spec"].get(field, default)
-            oldest = ended[: max(0, len(ended) - keep)]
+            oldest = [
+                job for job in ended[: max(0, len(ended) - keep)] if uid_of(job) not in active
+            ]
             surplus += [(job, field, keep) for job in oldest if not is_terminating(job)]
         for job, field, keep in surplus:
             body = {"propagationPolicy": "Background"}
@@ -302,7 +307,7 @@ def _skip_missed_times(schedule: cron.Schedule, since: datetime, now: datetime) 
     span_ns = 60 * SECOND
     while to_ns(now) - span_ns > to_ns(since):
         start = to_datetime(to_ns(now) - span_ns).astimezone(now.tzinfo)
-        if (next_time := schedule.next_after(start)) is not None and next_time <= now:
+        if (next_time := schedule.next_after(start)) and to_ns(next_time) <= to_ns(now):
             return start
         span_ns *= 2
     return since

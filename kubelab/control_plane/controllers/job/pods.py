@@ -22,6 +22,10 @@ from kubelab.control_plane.controllers.job.completion import (
 )
 from kubelab.control_plane.controllers.util.pods import pod_from_template
 
+# The API server cuts a longer `generateName`, which would lose the index.
+MAX_GENERATED_NAME_LENGTH = 58
+INDEX_VARIABLE = "JOB_COMPLETION_INDEX"
+
 
 def build_job_pod(job: Obj) -> Obj:
     """Build a pod for a NonIndexed Job."""
@@ -41,19 +45,27 @@ def build_indexed_pod(job: Obj, tally: PodTally, index: int) -> Obj:
         labels={INDEX: str(index)},
         annotations=annotations,
     )
-    pod = with_(pod, ("metadata", "generateName"), f"{name_of(job)}-{index}-")
+    suffix = f"-{index}-"
+    prefix = name_of(job)[: MAX_GENERATED_NAME_LENGTH - len(suffix)]
+    pod = with_(pod, ("metadata", "generateName"), prefix + suffix)
     return _add_index_env_var(with_(pod, ("spec", "hostname"), f"{name_of(job)}-{index}"))
 
 
 def _add_index_env_var(pod: Obj) -> Obj:
-    """Add the JOB_COMPLETION_INDEX environment variable to every container."""
+    """Add the JOB_COMPLETION_INDEX environment variable to every container that lacks it."""
     path = f"metadata.labels['{INDEX}']"
     variable = {
-        "name": "JOB_COMPLETION_INDEX",
+        "name": INDEX_VARIABLE,
         "valueFrom": {"fieldRef": {"apiVersion": "v1", "fieldPath": path}},
     }
+
+    def add_variable(container: Obj) -> object:
+        env = container.get("env") or ()
+        is_defined = any(one["name"] == INDEX_VARIABLE for one in env)
+        return container if is_defined else {**container, "env": [*env, variable]}
+
     spec = dict(pod["spec"])
     for field in ("initContainers", "containers"):
         if spec.get(field):
-            spec[field] = [{**c, "env": [*(c.get("env") or ()), variable]} for c in spec[field]]
+            spec[field] = list(map(add_variable, spec[field]))
     return with_(pod, ("spec",), spec)  # type: ignore[no-any-return]

@@ -42,7 +42,7 @@ from kubelab.control_plane.apiserver.handlers import dispatch, get_list_watch, r
 from kubelab.control_plane.apiserver.handlers.pending import ConditionalWrite, PendingRequest
 from kubelab.control_plane.apiserver.recording import recorder
 from kubelab.control_plane.apiserver.recording.progress import Progress
-from kubelab.control_plane.apiserver.registry import componentstatus, service_allocator
+from kubelab.control_plane.apiserver.registry import componentstatus, deletion, service_allocator
 from kubelab.control_plane.apiserver.storage import etcd_keys
 from kubelab.control_plane.apiserver.storage.cacher import BOOKMARK_SECONDS, CacherMixin
 from kubelab.control_plane.apiserver.storage.watch_cache import UNCACHED_PREFIX, WatchCache, Watcher
@@ -522,6 +522,11 @@ class APIServer(CacherMixin, WebhookMixin):
     def response(self, call_id: int, response: Response) -> None:
         """Record the response to one of the server's own requests, such as a bootstrap create."""
         self.note(code=response.status)
+        # A deletion that is part of a collection's has that request's token as its ID.
+        pending = self.pending.get(call_id)
+        if pending and pending.collection:
+            if outcome := deletion.finish_collection(pending, response):
+                self._finish_request(pending, outcome)
 
     @staticmethod
     def tell(event: Event) -> str:

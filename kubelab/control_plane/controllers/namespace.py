@@ -18,7 +18,7 @@ from kubelab.api.client.controller import Controller, subject_of
 from kubelab.api.client.informer import Informer
 from kubelab.api.client.workqueue import RetryPolicy
 from kubelab.api.kinds import Kind
-from kubelab.api.objects import NOTHING, Arr, Obj, get, key_of, name_of, uid_of, with_
+from kubelab.api.objects import NOTHING, Arr, Obj, get, key_of, with_
 from kubelab.api.rest import Response, build_url
 from kubelab.control_plane.controllers.garbagecollector import get_graph_kinds
 from kubelab.control_plane.controllers.util import conditions
@@ -82,8 +82,6 @@ class NamespaceController(Controller):
             if row.namespaced
         }
         self.services = self.watch("apiregistration.k8s.io/v1/APIService")
-        # For each namespace and kind, the first object that the last deletion was meant for.
-        self.attempted: dict[str, dict[str, str]] = {}
 
     def on_namespace(self, old: Obj | None, new: Obj | None) -> None:
         """Queue a terminating namespace after a five-second delay.
@@ -93,8 +91,6 @@ class NamespaceController(Controller):
         """
         if new is not None and is_terminating(new):
             self.enqueue_after(key_of(new), GRACE_SECONDS)
-        elif new is None and old is not None:
-            self.attempted.pop(key_of(old), None)
 
     def sync(self, key: str) -> None:
         """Perform the next step: delete the pods, then the other objects, then the finalizer."""
@@ -117,7 +113,7 @@ class NamespaceController(Controller):
             self.note(desired=0, current=remaining)
             self.decide(DecisionReason.EMPTY_NAMESPACE, kinds=", ".join(to_delete))
             for plural in to_delete:
-                self._delete_content({**self.content, **custom}[plural].kind, stage[plural])
+                self._delete_collection({**self.content, **custom}[plural].kind, key)
         elif rest:
             estimate = _estimate_seconds(stage)
             self.note(desired=0, current=remaining)
@@ -158,16 +154,6 @@ class NamespaceController(Controller):
             for condition in conditions.get_conditions(service)
             if (condition["type"], condition["status"]) == ("Available", "False")
         )
-
-    def _delete_content(self, kind: Kind, objs: list[Obj]) -> None:
-        first = next(obj for obj in objs if not is_terminating(obj))
-        attempted, resource = self.attempted.setdefault(self.key, {}), _format_resource(kind)
-        if attempted.get(resource) == uid_of(first):
-            # The response for a collection does not say why one of its objects has survived.
-            self.request("DELETE", build_url(kind, self.key, name_of(first)), "on_content_deleted")
-        else:
-            attempted[resource] = uid_of(first)
-            self._delete_collection(kind, self.key)
 
     def _delete_collection(self, kind: Kind, namespace: str) -> None:
         self.request("DELETE", build_url(kind, namespace), "on_content_deleted")

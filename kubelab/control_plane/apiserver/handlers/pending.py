@@ -11,7 +11,7 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from kubelab.api.objects import Obj
-from kubelab.api.rest import SHARED, Request
+from kubelab.api.rest import SHARED, Request, Response
 from kubelab.control_plane.apiserver.recording.progress import Progress
 from kubelab.control_plane.apiserver.routes import Route
 from kubelab.sim.records.passages import is_own_request
@@ -59,6 +59,7 @@ class PendingRequest:
         "call_id",
         "calling",
         "client",
+        "collection",
         "container",
         "current",
         "door",
@@ -123,6 +124,8 @@ class PendingRequest:
         self.container = ""
         self.node = ""
         self.node_object: Obj | None = None
+        # For `deletecollection`, how many deletions are unanswered, and the response so far.
+        self.collection: tuple[int, Response] | None = None
         # The messages sent to other components on behalf of this request.
         self.peers: dict[str, tuple[str, tuple[Any, ...]]] = {}
 

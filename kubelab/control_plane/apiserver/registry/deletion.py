@@ -275,8 +275,8 @@ def _build_deleted_status(kind: Kind, obj: Obj) -> Obj:
     )
 
 
-def delete_collection(server: APIServer, pending: PendingRequest) -> Response:
-    """Delete each object that matches the selectors."""
+def delete_collection(server: APIServer, pending: PendingRequest) -> Response | None:
+    """Delete each object that matches the selectors. `finish_collection` gives the response."""
     route, query = pending.route, pending.request.query
     if route.kind.namespaced and not route.namespace:
         raise errors.method_not_allowed()
@@ -293,8 +293,20 @@ def delete_collection(server: APIServer, pending: PendingRequest) -> Response:
         path = build_url(route.kind, get(obj, "metadata", "namespace", default=""), name_of(obj))
         request = Request("DELETE", path, query, EMPTY, pending.request.body, pending.request.user)
         request = request._replace(author=author, decision=decision, parent_event=received)
-        server.send(server.name, "request", server.name, 0, request)
+        server.send(server.name, "request", server.name, pending.token, request)
     items = [get_list_watch.to_list_item(route.kind, obj) for obj in selected]
     pending.progress.enter(Stage.STORAGE, CACHE)
     pending.progress.evidence["items"] = len(items)
-    return Response(200, EMPTY, get_list_watch.build_list(route.kind, items, cache.revision))
+    response = Response(200, EMPTY, get_list_watch.build_list(route.kind, items, cache.revision))
+    pending.collection = len(items), response
+    return None if items else response
+
+
+def finish_collection(pending: PendingRequest, deletion: Response) -> Response | None:
+    """Count one deletion of a collection, and return the collection's response after the last."""
+    assert pending.collection is not None
+    remaining, response = pending.collection
+    if response.ok and not deletion.ok and deletion.status != 404:
+        response = deletion
+    pending.collection = remaining - 1, response
+    return response if remaining == 1 else None

@@ -203,3 +203,38 @@ def test_unbound_claim_or_missing_directory_blocks_the_mount() -> None:
         'MountVolume.SetUp failed for volume "v" : hostPath type check failed: /data is not a '
         "directory",
     ]
+
+
+def test_a_driver_that_needs_no_attachment_is_not_waited_for():
+    c = Cluster(1, dns=False)
+    driver = {"apiVersion": "storage.k8s.io/v1", "kind": "CSIDriver"}
+    driver |= {"metadata": {"name": "disks.example.com"}, "spec": {"attachRequired": False}}
+    c.apply([driver, disk(), claim("data", "1Gi", storageClassName="")])
+    c.apply(pod("one", "node-1", "sleep 3600"))
+    assert c.run_until("pod/one condition=Ready", 30)
+    assert not c.list("VolumeAttachment")
+    assert not get(c.get("Node", "node-1"), "status", "volumesInUse")
+
+
+def test_a_deleted_pod_that_never_ran_frees_its_disk_and_the_wait_is_reported_once():
+    c = Cluster(2, dns=False)
+    stuck = pod("one", "node-1", "sleep 3600")
+    stuck["spec"]["containers"][0]["image"] = "redis:nosuchtag"
+    c.apply([disk(), claim("data", "1Gi", storageClassName=""), stuck])
+    c.run(20)
+    c.faults.stop_node("node-1")
+    c.kubectl("delete pod one --wait=false")
+    c.apply(pod("two", "node-2", "sleep 3600"))
+    assert not c.run_until("pod/two condition=Ready", 350)
+    assert c.run_until("pod/two condition=Ready", 150)
+    reports = [one for one in c.list("Event") if one["reason"] == "FailedAttachVolume"]
+    assert [one["count"] for one in reports] == [1]
+
+
+def test_a_provisioned_volume_has_the_mount_options_of_its_class():
+    c = Cluster(1, dns=False)
+    fast = {"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "fast"}}
+    fast |= {"provisioner": "kubelab.dev/directory", "mountOptions": ["noatime"]}
+    c.apply([fast, claim("data", "1Gi", storageClassName="fast")])
+    c.settle()
+    assert [one["spec"]["mountOptions"] for one in c.list("PersistentVolume")] == [["noatime"]]

@@ -229,6 +229,11 @@ def is_recyclable(volume: Obj) -> bool:
     return any(kind in volume["spec"] for kind in ("hostPath", "nfs"))
 
 
+def is_attach_required(driver: Obj | None) -> bool:
+    """Check whether a CSI driver attaches its volumes. One without a CSIDriver object does."""
+    return bool(get(driver, "spec", "attachRequired", default=True))
+
+
 def get_unique_name(volume: Obj) -> str:
     """Return a volume's name in a node's status, or "" if it is not a CSI volume."""
     source = get(volume, "spec", "csi")

@@ -45,7 +45,11 @@ LONG_LIVED_TTL_NS = 600 * SECOND
 
 TOKEN = "TokenRequest"
 # The API groups of kinds outside the core group.
-GROUPS = {"ResourceClaim": "resource.k8s.io/", "RuntimeClass": "node.k8s.io/"}
+GROUPS = {
+    "ResourceClaim": "resource.k8s.io/",
+    "RuntimeClass": "node.k8s.io/",
+    "CSIDriver": "storage.k8s.io/",
+}
 # Tokens are renewed after this time, even if they would be valid for longer.
 MAX_TOKEN_AGE_NS = 24 * 3600 * SECOND
 

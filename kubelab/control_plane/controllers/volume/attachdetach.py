@@ -21,7 +21,7 @@ from kubelab.api.helpers import volumes as rules
 from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import NOTHING, Obj, freeze, get, key_of, name_of, with_
 from kubelab.api.rest import Response
-from kubelab.control_plane.controllers.util.pods import is_terminal
+from kubelab.control_plane.controllers.util.pods import is_terminal, is_terminating
 from kubelab.control_plane.controllers.volume.pod_claims import PODS_WITH_CLAIMS, PodClaims
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.records.reason_names import Reason
@@ -43,6 +43,14 @@ def get_attachment_name(volume: Obj, node: str) -> str:
     return f"csi-{hashlib.sha256(text.encode()).hexdigest()}"
 
 
+def _is_terminated(pod: Obj) -> bool:
+    """Check whether a pod has ended, or has been deleted while none of its containers runs."""
+    fields = ("initContainerStatuses", "containerStatuses", "ephemeralContainerStatuses")
+    states = [one.get("state") or {} for name in fields for one in get(pod, "status", name) or ()]
+    is_idle = all("waiting" in state or "terminated" in state for state in states)
+    return is_terminal(pod) or (is_terminating(pod) and is_idle)
+
+
 class AttachDetachController(Controller):
     """Attaches and detaches volumes. Its queue keys are volume names."""
 
@@ -57,6 +65,8 @@ class AttachDetachController(Controller):
         self.users = PodClaims()
         # When each volume stopped being needed on a node, by volume and node.
         self.idle_ns: dict[tuple[str, str], int] = {}
+        # The nodes on which each volume's Multi-Attach error has been reported.
+        self.reported: dict[str, set[str]] = {}
         self.claims = self.watch(rules.CLAIM, "on_claim")
         self.volumes = self.watch(rules.VOLUME)
         self.nodes = self.watch("v1/Node", "on_node")
@@ -98,11 +108,8 @@ class AttachDetachController(Controller):
                     self.on_attachment(None, attachment)
 
     def _needs_attaching(self, volume: Obj | None) -> bool:
-        source = get(volume, "spec", "csi") if volume is not None else None
-        driver = self.drivers.get(source["driver"]) if source else None
-        return bool(source) and (
-            driver is None or bool(get(driver, "spec", "attachRequired", default=True))
-        )
+        name = get(volume, "spec", "csi", "driver")
+        return bool(name) and rules.is_attach_required(self.drivers.get(name))
 
     def sync(self, key: str) -> None:
         """Reconcile a volume's attachments with the nodes that need it."""
@@ -116,6 +123,8 @@ class AttachDetachController(Controller):
         }
         needed_nodes = self._group_pods_by_node(volume) if volume is not None else {}
         self.note(desired=len(needed_nodes), current=len(attached_nodes), act="—")
+        if waiting := self.reported.pop(key, set()) & (needed_nodes.keys() - attached_nodes.keys()):
+            self.reported[key] = waiting
         for node, attachment in attached_nodes.items():
             self._sync_attachment(key, node, attachment, needed=node in needed_nodes)
         if volume is None or not self._needs_attaching(volume):
@@ -132,7 +141,7 @@ class AttachDetachController(Controller):
             for key in self.users.get_pods_using_claim(f"{ref['namespace']}/{ref['name']}"):
                 pod = self.pods.get(key)
                 node = get(pod, "spec", "nodeName") if pod is not None else None
-                if pod is not None and node and not is_terminal(pod):
+                if pod is not None and node and not _is_terminated(pod):
                     pods_by_node.setdefault(node, []).append(pod)
         return pods_by_node
 
@@ -156,6 +165,7 @@ class AttachDetachController(Controller):
             other = next(iter(attached_nodes))
             on = subject_of(users[0] if users else volume)
             self.decide("wait-to-attach", why=text)
+            reported = self.reported.setdefault(self.key, set())
             for pod in pods:
                 place = {"volume": name_of(volume), "node": other}
                 self.hold(
@@ -166,7 +176,9 @@ class AttachDetachController(Controller):
                     **place,
                 )
                 message = f'Multi-Attach error for volume "{name_of(volume)}" {text}'
-                self.recorder.event(pod, "Warning", "FailedAttachVolume", message)
+                if node not in reported:
+                    self.recorder.event(pod, "Warning", "FailedAttachVolume", message)
+            reported.add(node)
             return
         self.decide("attach-volume", node=node)
         self.create(

@@ -163,6 +163,8 @@ class ProvisionerController(Controller):
             "storageClassName": name_of(storage_class),
             "volumeMode": get(claim, "spec", "volumeMode", default="Filesystem"),
         }
+        if options := storage_class.get("mountOptions"):
+            spec["mountOptions"] = options
         if place:
             term = {"key": place.key, "operator": "In", "values": [place.value]}
             spec["nodeAffinity"] = {

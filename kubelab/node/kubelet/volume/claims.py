@@ -43,6 +43,12 @@ def get_volume_refs(pod: Obj, cache: ObjectCache) -> list[ObjectRef]:
     return [ObjectRef(VOLUME, "", name) for name in names if name]
 
 
+def get_driver_ref(persistent: Obj | None) -> ObjectRef | None:
+    """Return a reference to the CSIDriver of a volume, if it is a CSI volume."""
+    name = get(persistent, "spec", "csi", "driver")
+    return ObjectRef("CSIDriver", "", name, optional=True) if name else None
+
+
 def get_bound_volume(ref: ObjectRef, pod: Obj, volume: Obj, cache: ObjectCache) -> Obj:
     """Return the PersistentVolume that a claim is bound to. Raises ClaimNotReadyError."""
     claim = cache.get(ref)

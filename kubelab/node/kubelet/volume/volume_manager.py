@@ -14,7 +14,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from kubelab.api.helpers.origins import get_stored_version
-from kubelab.api.helpers.volumes import get_unique_name
+from kubelab.api.helpers.volumes import get_unique_name, is_attach_required
 from kubelab.api.objects import Obj, get
 from kubelab.api.rest import resolve_kind
 from kubelab.node.kubelet.node import node_status
@@ -90,7 +90,15 @@ class VolumeManager:
         """Fetch the PersistentVolumes that the pod's claims are bound to."""
         worker = self.worker
         refs = claims.get_volume_refs(worker.pod, worker.kubelet.objects)
-        if worker.kubelet.objects.fetch(worker, refs, "mounting.set_up_ready_volumes"):
+        if worker.kubelet.objects.fetch(worker, refs, "mounting.on_volumes_fetched"):
+            self.on_volumes_fetched()
+
+    def on_volumes_fetched(self) -> None:
+        """Fetch the CSIDrivers of the volumes, which say whether to wait for an attachment."""
+        worker, objects = self.worker, self.worker.kubelet.objects
+        volumes = map(objects.get, claims.get_volume_refs(worker.pod, objects))
+        refs = filter(None, map(claims.get_driver_ref, volumes))
+        if objects.fetch(worker, refs, "mounting.set_up_ready_volumes"):
             self.set_up_ready_volumes()
 
     def set_up_ready_volumes(self) -> None:
@@ -177,7 +185,9 @@ class VolumeManager:
             except claims.ClaimNotReadyError as error:
                 waits[name] = str(error)
                 continue
-            unique = get_unique_name(persistent)
+            driver = claims.get_driver_ref(persistent)
+            is_attachable = driver and is_attach_required(worker.kubelet.objects.get(driver))
+            unique = get_unique_name(persistent) if is_attachable else ""
             if unique:
                 worker.kubelet.node.mark_volume_in_use(unique, worker.uid)
             if unique and unique not in attached:

@@ -55,7 +55,7 @@ def give_account(view: View, cursor: Cursor) -> Account:
     if not account and ending and is_refusal(ending) and has_looked_since(view):
         # The refusal would seem to be that of the later line.
         return Account(NOTHING_STORED)
-    account = account or _explain_result(story, own, entries, ending)
+    account = account or explain_result(story, own, entries, ending)
     if account:
         return account
     is_counting_down = view.position.is_stepping and cursor.chapter and cursor.chapter.kind == WAIT
@@ -132,7 +132,7 @@ def _list_etcd_calls(story: StoryKeys, start: Event) -> tuple[int, ...]:
     return tuple(calls)
 
 
-def _explain_result(
+def explain_result(
     story: StoryKeys, own: list[Entry], entries: list[Entry], ending: Chapter | None
 ) -> Account | None:
     """Explain a result that differs from what the user has asked for."""

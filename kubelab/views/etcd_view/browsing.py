@@ -19,7 +19,7 @@ class Browsing(NamedTuple):
 
     Attributes:
         write: The name of the write that the user has clicked, on the row of `key`.
-        writer: If set, the history shows each of this writer's writes to `key`, or `KEY_HISTORY`.
+        writer: If set, the history opens this writer's cell with `write`, or `KEY_HISTORY`.
         last_column: The index of the column up to which the user has paged.
         shows_contents: Whether the user has asked for the keys by kind, or else for the writes.
     """

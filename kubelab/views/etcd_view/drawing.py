@@ -7,6 +7,7 @@ write, from the writes that caused it to those that it caused.
 from __future__ import annotations
 
 from collections import Counter
+from math import inf
 from typing import Any, cast
 
 from kubelab.views.core.drawing.abbreviations import SHORT_KINDS
@@ -84,7 +85,7 @@ def draw(data: dict[str, Any], width: float) -> Picture:
     _add_pagers(picture, grid)
     keys = {row["key"]: row for row in data["rows"]}
     names = Counter((row["kind"], row["name"]) for row in data["rows"])
-    arrows = _draw_arrows(grid)
+    arrows, omissions = _draw_arrows(grid), _draw_omissions(grid)
 
     def add_row(index: int, y: float) -> None:
         row = grid.rows[index]
@@ -95,7 +96,9 @@ def draw(data: dict[str, Any], width: float) -> Picture:
             is_unique = names[keys[name]["kind"], keys[name]["name"]] == 1
             _add_name(picture, grid, keys[name], y, is_open=name == opened, is_unique=is_unique)
         line = "" if row["is_open"] else draw_line(grid.left, 0, width - 6, 0, stroke="room")
-        picture.add(f"line/{name}", 0, y + LINE_Y, line + arrows.get(index, ""), layer=LINES)
+        line += omissions.get(name, "") + arrows.get(index, "")
+        picture.add(f"line/{name}", 0, y + LINE_Y, line, layer=LINES)
+        _add_delay(picture, grid, name, y + LINE_Y)
         for cell in grid.cells.get(name, ()):
             _add_pill(picture, grid, cell, y)
 
@@ -189,27 +192,38 @@ def _add_heading(picture: Picture, grid: Grid, index: int, compacted: Fact | Non
 
 
 def _add_pagers(picture: Picture, grid: Grid) -> None:
-    """Count the writes in the columns on either side of the visible ones."""
-    if not grid.spans:
-        return
-    history, start = grid.history, min(grid.spans)
+    """Count the writes in the columns that are left out."""
+    history = grid.history
     first, counts = history["first"], [column["count"] for column in history["columns"]]
-    hidden = [at for at in range(start, len(counts)) if at not in grid.spans]
-    end = min(hidden, default=len(counts))
-    later = sum(counts[at] for at in hidden) + history["total"] - first - len(counts)
-    for side, sign, x, count, last in (
-        ("left", "‹", grid.left, first + sum(counts[:start]), start - 1),
-        ("right", "›", grid.width - PAGER_WIDTH, later, end + grid.count_next_page() - 1),
-    ):
-        if count:
-            middle, text = PAGER_WIDTH / 2, str(count) if count < 1000 else f"{count // 1000}k"
-            body = draw_rect(0, 1, PAGER_WIDTH, HEADER_HEIGHT - 2, fill="tint-api")
-            body += draw_text(middle, 12, sign, bold=True, fill="deep-api", anchor="middle")
-            body += draw_text(middle, 25, text, size=12, fill="deep-api", anchor="middle")
-            label, facts = f"{plural(count, 'more write')} to the {side}", (constant(count),)
-            link = {"kind": "page", "name": str(first + last), "label": label}
-            still = draw_text(middle, 25, f"+{text}", size=12, fill="muted", anchor="middle")
-            picture.add(f"page/{side}", x, grid.top, body, facts=facts, still=still, **link)
+    for x, start, end in grid.gaps:
+        # A column that is not described is a single revision.
+        count = sum(counts[at] if 0 <= at < len(counts) else 1 for at in range(start, end))
+        name, sign, where = f"after {start}", "…", "in between"
+        last = start + grid.count_next_page() - 1
+        if end <= min(grid.spans):
+            name, sign, where, last = "left", "‹", "to the left", end - 1
+        elif start > max(grid.spans):
+            name, sign, where = "right", "›", "to the right"
+        middle, text = PAGER_WIDTH / 2, str(count) if count < 1000 else f"{count // 1000}k"
+        body = draw_rect(0, 1, PAGER_WIDTH, HEADER_HEIGHT - 2, fill="tint-api")
+        body += draw_text(middle, 12, sign, bold=True, fill="deep-api", anchor="middle")
+        body += draw_text(middle, 25, text, size=12, fill="deep-api", anchor="middle")
+        label, facts = f"{plural(count, 'more write')} {where}", (constant(count),)
+        link = {"kind": "page", "name": str(first + last), "label": label}
+        still = draw_text(middle, 25, f"+{text}", size=12, fill="muted", anchor="middle")
+        picture.add(f"page/{name}", x, grid.top, body, facts=facts, still=still, **link)
+
+
+def _draw_omissions(grid: Grid) -> dict[str, str]:
+    """Mark the rows that have writes in the columns that are left out."""
+    marks: dict[str, str] = {}
+    for x, start, end in grid.gaps if grid.history["by_writer"] else ():
+        dots = "".join(
+            draw_rect(x + 6 + 5 * at, -1.5, 3, 3, radius=1.5, fill="muted") for at in range(3)
+        )
+        for row in {one["row"] for one in grid.history["cells"] if start <= one["column"] < end}:
+            marks[row] = marks.get(row, "") + dots
+    return marks
 
 
 def _add_fold(picture: Picture, grid: Grid, row: Row, y: float) -> None:
@@ -293,29 +307,46 @@ def _add_pill(picture: Picture, grid: Grid, cell: Cell, y: float) -> None:
     )
 
 
+def _add_delay(picture: Picture, grid: Grid, row: str, y: float) -> None:
+    """Say on the dashed arrow how much later a write was undone, if there is room for that."""
+    reaction = grid.history["reaction"]
+    if reaction is None or not reaction["delay"]:
+        return
+    cell, words = grid.history["cells"][reaction["ends"][1]], reaction["delay"]
+    if cell["row"] != row or cell["column"] not in grid.spans:
+        return
+    width = measure_text(words, 12) + 8
+    x = grid.get_pill(cell)[0] - GAP - width
+    pills = (grid.get_pill(one) for one in grid.cells[row] if one["column"] < cell["column"])
+    if max((left + size for left, size in pills), default=inf) + GAP <= x:
+        body = draw_rect(0, -8, width, 16, fill="paper") + draw_text(
+            4, 4, words, size=12, fill="muted"
+        )
+        picture.add("delay", x, y, body, facts=(constant(words),))
+
+
 def _draw_arrows(grid: Grid) -> dict[int, str]:
     """Draw the arrows between the writes, in a part for each row, so that they scroll with it."""
     parts: dict[int, str] = {}
-    for ends in grid.history["arrows"]:
+    arrows, reaction = [(ends, "") for ends in grid.history["arrows"]], grid.history["reaction"]
+    for ends, dash in [*arrows, *([(reaction["ends"], "4 3")] if reaction else [])]:
         cause, effect = (grid.history["cells"][at] for at in ends)
         if cause["column"] not in grid.spans or effect["column"] not in grid.spans:
             continue
-        (start, cause_width), (end, effect_width) = grid.get_pill(cause), grid.get_pill(effect)
-        gap = GAP if start < end else -GAP
-        start, end = (start + cause_width, end) if start < end else (start, end + effect_width)
+        start, end = sum(grid.get_pill(cause)), grid.get_pill(effect)[0]
         first, last = grid.indexes[cause["row"]], grid.indexes[effect["row"]]
         rows, way = abs(last - first), 1 if last >= first else -1
-        edge, turn = way * grid.pitch / 2, end - gap
+        edge, turn = way * grid.pitch / 2, end - GAP
         # The arrow enters each further row at one of these positions.
-        crossings = [turn + gap * (step + 0.5) / rows for step in range(rows)]
+        crossings = [turn + GAP * (step + 0.5) / rows for step in range(rows)]
         route: list[Point] = [(start, 0), (turn, 0)]
-        left, right = sorted((cause["column"], effect["column"]))
+        left, right = cause["column"], effect["column"]
         if any(left < one["column"] < right for one in grid.cells[cause["row"]]):
             # Pass by the writes in between, which would otherwise seem to be the cause.
-            route = [(start, 0), (start + gap / 2, edge), (turn, edge)]
+            route = [(start, 0), (start + GAP / 2, edge), (turn, edge)]
         for step in range(rows + 1):
             route.append((crossings[step], edge) if step < rows else (end, 0))
-            markup = draw_path(build_route_path(route), stroke="line")
+            markup = draw_path(build_route_path(route), stroke="line", dash=dash)
             if step == rows:
                 markup += draw_arrowhead(route[-2], route[-1], "line")
             index, route = first + step * way, [(route[-1][0], -edge)]

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-from itertools import accumulate
+from itertools import pairwise
+from typing import NamedTuple
 
 from kubelab.views.core.drawing.fonts import measure_text
 from kubelab.views.core.drawing.picture import STACK_BELOW
@@ -38,11 +39,20 @@ def format_cell(cell: Cell) -> tuple[str, str]:
     return text, f" ×{cell['count']}" if is_repeated else ""
 
 
+class Gap(NamedTuple):
+    """Some adjacent columns that are left out, with the left edge of their pager."""
+
+    x: float
+    start: int
+    end: int
+
+
 class Grid:
     """The layout of a history.
 
     Attributes:
         spans: The left edge and the width of each visible column, by its index.
+        gaps: The columns that are left out. The first can start before those that are described.
         cells: The visible cells of each row, from left to right.
         pitch: The distance between two rows.
     """
@@ -54,12 +64,10 @@ class Grid:
         # Even a phone has room for a write and its cause.
         self.widest = min((width - self.left) // 2 - PAGER_WIDTH, MAX_COLUMN_WIDTH)
         widths = self._measure_columns()
-        if history["by_writer"] and not self.is_stacked:
-            # The names give up some of their room, if another writer then fits.
-            pagers = [PAGER_WIDTH * (at + 1 < len(widths)) for at in range(len(widths))]
-            rests = (width - used - pagers[at] - 1 for at, used in enumerate(accumulate(widths)))
-            self.left = min([self.left, *(one for one in rests if one >= MIN_NAME_WIDTH)])
-        self.spans = self._place_columns(widths)
+        self.spans: dict[int, tuple[float, float]] = {}
+        self.gaps: list[Gap] = []
+        if widths:
+            self._place_columns(widths)
         self.cells: dict[str, list[Cell]] = {}
         for cell in history["cells"]:
             if cell["column"] in self.spans:
@@ -91,42 +99,62 @@ class Grid:
             widths[cell["column"]] = max(widths[cell["column"]], needed)
         return [min(max(one, MIN_COLUMN_WIDTH), self.widest) for one in widths]
 
-    def _place_columns(self, widths: list[float]) -> dict[int, tuple[float, float]]:
+    def _place_columns(self, widths: list[float]) -> None:
         history = self.history
-        if not widths:
-            return {}
-        first, room = history["first"], self.width - self.left
+        is_chain = history["by_writer"] and not history["is_paged"]
+        usual_left = self.left
+        if history["by_writer"] and not self.is_stacked:
+            # The names give up some of their room, if another column then fits.
+            self.left = min(self.left, MIN_NAME_WIDTH)
+        shown = self._fit_chain(widths) if is_chain else self._fit_page(widths)
+        self.left = min(usual_left, self.left + max(self._measure_rest(widths, shown) - 1, 0))
+        usual = (self.width - self.left) / USUAL_COLUMNS
+        wanted = {at: max(usual - widths[at], 0) for at in shown}
+        share = min(max(self._measure_rest(widths, shown), 0) / (sum(wanted.values()) or 1), 1)
+        x, gaps = self.left, self._list_gaps(shown)
+        for at in sorted([*shown, *gaps]):
+            if at in gaps:
+                self.gaps.append(Gap(x, at, gaps[at]))
+                x += PAGER_WIDTH
+            else:
+                self.spans[at] = x, widths[at] + wanted[at] * share
+                x += self.spans[at][1]
+
+    def _list_gaps(self, shown: Collection[int]) -> dict[int, int]:
+        """Map the start of each run of columns that are left out to its end."""
+        first, total = self.history["first"], self.history["total"]
+        edges = pairwise([-first - 1, *sorted(shown), total - first])
+        return {left + 1: right for left, right in edges if right > left + 1}
+
+    def _measure_rest(self, widths: list[float], shown: Collection[int]) -> float:
+        """Return the room that some columns and their pagers leave."""
+        used = sum(widths[at] for at in shown) + len(self._list_gaps(shown)) * PAGER_WIDTH
+        return self.width - self.left - used
+
+    def _fit_page(self, widths: list[float]) -> Collection[int]:
+        """Return adjacent columns, as many as possible of which precede the required one."""
 
         def fits(start: int, end: int) -> bool:
             return self._measure_rest(widths, range(start, end)) >= 0
 
-        end = history["last"] - first + 1
+        end = self.history["last"] - self.history["first"] + 1
         start = next((at for at in range(end) if fits(at, end)), end - 1)
-        end = next((at for at in range(len(widths), end, -1) if fits(start, at)), end)
-        shown = list(range(start, end))
-        chain = {history["cells"][at]["column"] for arrow in history["arrows"] for at in arrow}
-        if history["by_writer"] and not history["is_paged"] and not chain.issubset(shown):
-            shown = self._fit_chain(widths, {*chain, history["last"]})
-        wanted = {at: max(room / USUAL_COLUMNS - widths[at], 0) for at in shown}
-        share = min(max(self._measure_rest(widths, shown), 0) / (sum(wanted.values()) or 1), 1)
-        widths = [widths[at] + more * share for at, more in wanted.items()]
-        edges = accumulate(widths, initial=self.left + PAGER_WIDTH * (first + shown[0] > 0))
-        return dict(zip(shown, zip(edges, widths, strict=False), strict=True))
+        return range(
+            start, next((at for at in range(len(widths), end, -1) if fits(start, at)), end)
+        )
 
-    def _measure_rest(self, widths: list[float], shown: Collection[int]) -> float:
-        """Return the room that some columns and their pagers leave."""
-        before = self.history["first"] + min(shown)
-        pagers = (before > 0) + (before + len(shown) < self.history["total"])
-        return self.width - self.left - sum(widths[at] for at in shown) - pagers * PAGER_WIDTH
-
-    def _fit_chain(self, widths: list[float], chain: set[int]) -> list[int]:
-        """Leave out writers that the arrows pass by, and then the ends of the chain if need be."""
-        while len(chain) > 1 and self._measure_rest(widths, chain) < 0:
-            chain = chain - {max(chain) if max(chain) > self.history["last"] else min(chain)}
-        for at in range(min(chain), max(chain)):
-            if self._measure_rest(widths, {*chain, at}) >= 0:
-                chain = {*chain, at}
-        return sorted(chain)
+    def _fit_chain(self, widths: list[float]) -> Collection[int]:
+        """Keep the current write and its chain, and then the columns that are nearest to it."""
+        everything, last = range(len(widths)), self.history["last"]
+        if self._measure_rest(widths, everything) >= 0:
+            return everything
+        shown = {last}
+        for columns in (self.history["wanted"], sorted(everything, key=lambda at: abs(at - last))):
+            for at in columns:
+                if self._measure_rest(widths, {*shown, at}) < 0:
+                    break
+                shown.add(at)
+        return shown
 
     def _reveal(self, name: str) -> int:
         """Return the row to scroll to. The rows of visible revisions move up if they must."""
@@ -135,7 +163,7 @@ class Grid:
         if not self.history["by_writer"] and any(row["name"] in needed for row in self.rows[size:]):
             self.rows = sorted(self.rows, key=lambda row: row["name"] not in needed)
         cells, arrows = self.history["cells"], self.history["arrows"]
-        effects = {cells[effect]["row"] for _, effect in arrows}
+        effects = {cells[at]["row"] for _, at in arrows if cells[at]["column"] in self.spans}
         last = max((at for at, row in enumerate(self.rows) if row["name"] in effects), default=0)
         for index, row in enumerate(self.rows):
             if row["name"] == name:

@@ -1,4 +1,7 @@
-"""Arrange writes in a table, with a row for each key and a column for each writer or revision.
+"""Arrange writes in a table, with a row for each key, and columns in the order of causes.
+
+`columns.py` gives each writer as many columns as it needs. Where the exact order matters, each
+revision has a column of its own instead.
 
 Every write of the story is in a cell, in a column to which the user can page, or in the count of
 routine writes.
@@ -7,33 +10,41 @@ routine writes.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from itertools import zip_longest
 from typing import TypedDict
 
 from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.explain.chapters.chapter import ACTION, STEP
 from kubelab.explain.cut import Cut
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
+from kubelab.explain.records.holds import format_duration
 from kubelab.sim.interface.plurals import format_count
+from kubelab.sim.kernel import SECOND
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing import scrolling
 from kubelab.views.core.drawing.marks import CHANGED, GONE, NEW
 from kubelab.views.core.drawing.palette import get_actor
 from kubelab.views.core.inspection.etcd_journal import NOISE, Entry, is_visible
 from kubelab.views.etcd_view.browsing import KEY_HISTORY, ROUTINE, Browsing
+from kubelab.views.etcd_view.chains import Chains
+from kubelab.views.etcd_view.columns import place_writes
 from kubelab.views.etcd_view.folding import Group, KeyState, fold_keys
 from kubelab.views.etcd_view.story_keys import StoryKeys, has_row, rank_key
 from kubelab.views.etcd_view.summaries import find_actor, name_writer, summarize_write
 from kubelab.views.etcd_view.turns import AT_ENDING, assign_turns
-from kubelab.views.etcd_view.writes import find_cause
 
 # No picture has room for more revisions than this.
 MAX_REVISIONS = 10
-# An arrow leads through at most this many writes that are not drawn.
-MAX_HIDDEN_CAUSES = 6
 GROUP_WORDS = {
     MilestoneKind.SCHEDULED: "bound",
     MilestoneKind.READY: "Ready",
+    MilestoneKind.UNREADY: "not Ready",
+    MilestoneKind.MARKED_UNREADY: "not Ready",
+    MilestoneKind.NO_NODE: "unschedulable",
     MilestoneKind.DELETED: "Terminating",
+    MilestoneKind.EVICTED: "Terminating",
+    MilestoneKind.USER_DELETED: "Terminating",
+    MilestoneKind.USER_EVICTED: "Terminating",
 }
 MARKS = {"create": NEW, "delete": GONE}
 
@@ -75,12 +86,20 @@ class Row(TypedDict):
     mark: str
 
 
+class Reaction(TypedDict):
+    """A write that has undone another without being woken by it. `ends` are indexes of cells."""
+
+    ends: list[int]
+    delay: str
+
+
 class History(TypedDict):
     """The table. Of `total` columns, it describes those from the index `first` on.
 
     Attributes:
         last: The index of a column that must be visible, as far to the right as possible.
         arrows: Pairs of indexes into `cells`, from a write to one that it caused.
+        wanted: The columns that the arrows join, with the most important one first.
         routine: The number of the story's routine writes, which are drawn if `shows_routine`.
         reveal: The name of a row that must be visible.
         most_rows: The largest number of rows that this or an earlier step has had.
@@ -93,6 +112,8 @@ class History(TypedDict):
     columns: list[Column]
     cells: list[Cell]
     arrows: list[list[int]]
+    reaction: Reaction | None
+    wanted: list[int]
     first: int
     last: int
     total: int
@@ -116,8 +137,8 @@ class HistoryBuilder:
         # A step without a write keeps the arrows and the scroll position of the previous write.
         self.previous: Write | None = None
 
-    def arrange_by_writer(self, cursor: Cursor, subjects: set[str]) -> History:
-        """Give each writer a column and each key a row, in the order in which they were told."""
+    def _place(self, cursor: Cursor) -> tuple[dict[Entry, float], list[list[Entry]]]:
+        """Return the turn of each write that is drawn at a cursor, and each column's writes."""
         turns, cut = self._select_turns(cursor), cursor.get_cut()
         if cursor.shows == STEP and self.step:
             # A step by decision lasts until its requests land, but the next writes have their own.
@@ -131,11 +152,16 @@ class HistoryBuilder:
             pod = self.journal.find_key("Pod", cursor.pod)
             latest = max(turns, key=lambda one: (turns[one], pod in one.keys, one))
             self.previous = latest, latest.keys[0]
-        columns: dict[str, list[Entry]] = {}
+        turns = {one: turns.get(one, AT_ENDING) for one in self.select(cut, list(turns))}
+        # Routine writes have no turns, so with them, all writes are placed in their true order.
+        order = dict.fromkeys(turns, 0.0) if self.shows_routine else turns
+        return turns, place_writes(self.story, order)
+
+    def arrange_by_writer(self, cursor: Cursor, subjects: set[str]) -> History:
+        """Give the writers columns and the keys rows, in the order in which they were told."""
+        turns, writers = self._place(cursor)
         keys: dict[str, KeyState] = {}
-        for entry in self.select(cut, list(turns)):
-            turn = turns.setdefault(entry, AT_ENDING)
-            columns.setdefault(self._name(entry), []).append(entry)
+        for entry, turn in turns.items():
             for key, change in zip(entry.keys, entry.changes or [""], strict=True):
                 if self._has_row(entry, key):
                     old = keys.get(key) or KeyState(turn, change == "create", "")
@@ -147,10 +173,6 @@ class HistoryBuilder:
         subjects = {*subjects, self.story.find_main_key()}
         folds = fold_keys(
             self.journal, {key: keys[key] for key in order}, subjects, self.browsing.folds
-        )
-        writers = sorted(
-            columns.values(),
-            key=lambda entries: (min(turns[one] for one in entries), self._rank_column(entries)),
         )
         history = self._build(folds.rows, writers, by_writer=True)
         for row in history["rows"]:
@@ -167,14 +189,16 @@ class HistoryBuilder:
             return turns
         return {entry: turn for entry, turn in turns.items() if turn <= cursor.event}
 
-    def arrange_key(self, cut: Cut) -> History:
+    def arrange_key(self, cursor: Cursor) -> History:
         """Give each write a column, for the key or the cell that the user has opened."""
         key, writer = self.browsing.key, self.browsing.writer
         if writer == KEY_HISTORY:
-            entries = self.journal.list_writes(key, cut.end)
+            entries = self.journal.list_writes(key, cursor.get_cut().end)
         else:
-            entries = self.select(cut, self.story.list_notable(cut))
-            entries = [one for one in entries if key in one.keys and self._name(one) == writer]
+            columns = self._place(cursor)[1]
+            cells = ([one for one in column if key in one.keys] for column in columns)
+            clicked = self.browsing.write
+            entries = next((cell for cell in cells if any(one.name == clicked for one in cell)), [])
         return self.arrange_revisions(entries, [key])
 
     def _has_row(self, entry: Entry, key: str) -> bool:
@@ -185,10 +209,6 @@ class HistoryBuilder:
         if key in self.story.own:
             return 0, -rank_key(key)
         return 1 + key.startswith(NOISE), rank_key(key)
-
-    def _rank_column(self, entries: list[Entry]) -> tuple[bool, int]:
-        told = next((one.event for one in entries if one.event in self.story.told), 0)
-        return not told, told or entries[0].event
 
     def select(self, cut: Cut, notable: list[Entry]) -> list[Entry]:
         """Count the writes that are not notable, and add them if the user has asked for them."""
@@ -235,7 +255,9 @@ class HistoryBuilder:
         reveal = row_names.get(anchor[1], "") if anchor else ""
         if self.browsing.folds and not self.browsing.write and not self.shows_routine:
             reveal = self.browsing.folds[-1]
-        arrows = self._trace_chain(cells, anchor)
+        shown = {place: self._choose_shown(writes) for place, writes in cells.items()}
+        arrows, reaction = self._trace_chain(cells, shown, anchor)
+        places, joined = list(cells), [*([reaction["ends"]] if reaction else []), *arrows]
         return History(
             by_writer=by_writer,
             is_detail=bool(self.browsing.writer),
@@ -244,8 +266,10 @@ class HistoryBuilder:
                 Row(name=one.name, title=one.title, is_open=not one.keys, mark="") for one in rows
             ],
             columns=[self._describe_column(one, by_writer=by_writer) for one in columns],
-            cells=[self._describe_cell(place, writes) for place, writes in cells.items()],
+            cells=[self._describe_cell(place, cells[place], shown[place]) for place in cells],
             arrows=arrows,
+            reaction=reaction,
+            wanted=list(dict.fromkeys(places[at][1] for ends in joined for at in ends)),
             first=0,
             last=0,
             total=len(columns),
@@ -266,8 +290,14 @@ class HistoryBuilder:
             count=len(entries),
         )
 
-    def _describe_cell(self, place: Place, writes: list[Write]) -> Cell:
-        entry, key = self.current if self.current and self.current in writes else writes[-1]
+    def _choose_shown(self, writes: list[Write]) -> Write:
+        return (
+            next((one for one in (self.current, self.previous) if one in writes), None)
+            or writes[-1]
+        )
+
+    def _describe_cell(self, place: Place, writes: list[Write], shown: Write) -> Cell:
+        entry, key = shown
         change = entry.get_change(key)
         if place[0] == key:
             text = summarize_write(self.cluster, self.journal, entry, key)
@@ -287,55 +317,68 @@ class HistoryBuilder:
 
     def _summarize_group(self, writes: list[Write]) -> str:
         """Count the keys if their last writes are alike, or else the writes."""
-        words = {}
-        for entry, key in writes:
-            change, kind = entry.get_change(key), self.story.told.get(entry.event)
-            word = GROUP_WORDS.get(kind, "") if kind else ""
-            words[key] = f"{change}d" if change in ("create", "delete") else word
-        word, *others = sorted(set(words.values()))
-        if others or not word:
+        latest = {key: entry for entry, key in writes}
+        if not _is_alike(writes):
             return format_count(len(writes), "write")
-        return f"{len(words)} {word}"
+        key, entry = next(iter(latest.items()))
+        change, kinds = (
+            entry.get_change(key),
+            {self.story.told.get(one.event) for one in latest.values()},
+        )
+        word = f"{change}d" if change != "rejected" else change
+        if change == "update" and len(kinds) == 1 and (kind := kinds.pop()):
+            word = GROUP_WORDS.get(kind, word)
+        return f"{len(latest)} {word}"
 
-    def _trace_chain(self, cells: dict[Place, list[Write]], write: Write | None) -> list[list[int]]:
-        """Follow the causes of a write to the left, and its effects to the right."""
-        groups, columns = list(cells.values()), [column for _, column in cells]
-        start = next((at for at, writes in enumerate(groups) if write in writes), None)
-        if start is None or write is None:
-            return []
-        homes = {one: at for at, writes in reversed([*enumerate(groups)]) for one, _ in writes}
-        current = write[0]
+    def _trace_chain(
+        self, cells: dict[Place, list[Write]], shown: dict[Place, Write], anchor: Write | None
+    ) -> tuple[list[list[int]], Reaction | None]:
+        """Join the cells along the chain of a write. A fold then shows its write on that chain."""
+        homes: dict[Entry, tuple[Place, Write]] = {}
+        for place, writes in cells.items():
+            # An arrow may only touch a write that its cell's text describes.
+            is_fold = place[0] != shown[place][1]
+            members = [shown[place]] if not is_fold else writes if _is_alike(writes) else []
+            latest = {key: (entry, key) for entry, key in members}
+            for write in latest.values():
+                if write[0] not in homes or write == anchor:
+                    homes[write[0]] = place, write
+        if anchor is None or anchor[0] not in homes:
+            return [], None
+        chains = Chains(self.story, {entry: place[1] for entry, (place, _) in homes.items()})
+        causes, effects = chains.list_causes(anchor[0]), chains.list_effects(anchor[0])
+        origin = self._find_undone(anchor[0], homes)
+        is_unprompted = origin is not None and all(cause != origin for cause, _ in causes)
+        if origin:
+            # What the undone write had set off matters as much as what its undoing does.
+            pairs = zip_longest(chains.list_effects(origin), effects)
+            effects = [link for pair in pairs for link in pair if link]
+        indexes, joined = (
+            {place: at for at, place in enumerate(cells)},
+            {homes[anchor[0]][0]: anchor[0]},
+        )
+        arrows = []
+        # The start of the chain comes second, so that a narrow picture leaves out its middle.
+        for link in dict.fromkeys((*causes[:1], *causes[-1:], *causes, *effects)):
+            if all(joined.get(homes[one][0], one) == one for one in link):
+                joined |= {homes[one][0]: one for one in link}
+                arrows.append([indexes[homes[one][0]] for one in link])
+        shown.update(homes[one] for one in joined.values())
+        if not (origin and is_unprompted):
+            return arrows, None
+        start, end = (self.cluster.trace[one.event - 1].ns for one in (origin, anchor[0]))
+        delay = f"{format_duration(end - start)} later" if end - start >= SECOND else ""
+        ends = [indexes[homes[one][0]] for one in (origin, anchor[0])]
+        return arrows, Reaction(ends=ends, delay=delay)
 
-        def find_drawn_cause(entry: Entry) -> Entry | None:
-            for _ in range(MAX_HIDDEN_CAUSES):
-                cause = find_cause(self.cluster, self.journal, entry)
-                if cause is None or cause in homes:
-                    return cause
-                entry = cause
-            return None
+    def _find_undone(self, answer: Entry, homes: dict[Entry, tuple[Place, Write]]) -> Entry | None:
+        """Return the user's write that another one has undone, if it is drawn further left."""
+        undoings = filter(None, self.story.undoings.values())
+        events = {one.write.id for one in undoings if one.answer.id == answer.event}
+        left = (one for one in homes if homes[one][0][1] < homes[answer][0][1])
+        return next((one for one in left if one.event in events), None)
 
-        arrows, entry, at = [], current, start
-        # A write that had to wait for the previous one of its cell continues that one's chain.
-        while (cause := find_drawn_cause(entry)) and homes[cause] == at:
-            entry = cause
-        while (cause := find_drawn_cause(entry)) and columns[homes[cause]] != columns[at]:
-            arrows.append([homes[cause], at])
-            if columns[homes[cause]] > columns[at]:
-                # An earlier round led to this one, and its arrows would cross these.
-                break
-            entry, at = cause, homes[cause]
-        paths = {current: [start]}
-        later = sorted(one for one in homes if one > current)
-        for entry in later[: 2 * scrolling.MAX_ROWS]:
-            cause = find_drawn_cause(entry)
-            if cause and cause in paths and columns[homes[entry]] > columns[homes[cause]]:
-                paths[entry] = [*paths[cause], homes[entry]]
-            elif (
-                cause in paths
-                and cause != current
-                and columns[homes[entry]] == columns[homes[cause]]
-            ):
-                # A controller goes on after its first write, as from a ControllerRevision to a pod.
-                paths[entry] = [*paths[cause][:-1], homes[entry]]
-        path = max(paths.values(), key=len)
-        return [*arrows, *(path[at : at + 2] for at in range(len(path) - 1))]
+
+def _is_alike(writes: list[Write]) -> bool:
+    """Check whether the last writes to some keys have all created, updated or deleted them."""
+    return len(set({key: entry.get_change(key) for entry, key in writes}.values())) == 1

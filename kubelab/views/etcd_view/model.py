@@ -141,7 +141,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         data["contents"] = count_keys(scene.journal, stored, data["revision"])
         data["history"] = builder.arrange_revisions([], [])
     elif scene.browsing.writer:
-        data["history"] = builder.arrange_key(cursor.get_cut())
+        data["history"] = builder.arrange_key(cursor)
     elif isinstance(subject, Chain):
         # A chapter's own key stays in its fold, because the rows would move with every step.
         key = "" if cursor.chapter and not cursor.is_ending else subject.key

@@ -15,6 +15,7 @@ from kubelab.sim.records.reason_names import Reason
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.inspection.etcd_journal import Entry, get_journal, is_visible
+from kubelab.views.etcd_view.account import explain_result
 from kubelab.views.etcd_view.browsing import get_browsing
 from kubelab.views.etcd_view.conflicts import find_conflict
 from kubelab.views.etcd_view.heartbeats import SilentNode, find_silent_node, find_unnoticed_node
@@ -40,7 +41,7 @@ class Inventory(NamedTuple):
 
 
 class Chain(NamedTuple):
-    """A column for each writer. Without a `step`, the panel sums up `key` instead of one write."""
+    """Columns for the writers. Without a `step`, the panel sums up `key` instead of one write."""
 
     step: Write | None
     key: str
@@ -298,7 +299,8 @@ def _choose_chain(scene: Scene, own: list[Entry]) -> Subject:
         step = None
     elif key:
         is_refused = own and own[-1].type in REJECTIONS
-        step = scene.choose_key(own[-1]) if is_refused else _find_first_link(scene, key)
+        step = scene.choose_key(own[-1]) if is_refused else _find_headline_write(scene, own)
+        step = step or _find_first_link(scene, key)
     is_story = not scene.options.get("owner")
     if conflict := _list_conflict(scene, step):
         return Revisions(step, [*own, *conflict], is_story)
@@ -306,6 +308,17 @@ def _choose_chain(scene: Scene, own: list[Entry]) -> Subject:
         return Chain(step, step[1] if step else key)
     earlier = [] if is_story else scene.recent
     return Revisions(step, [*earlier, *story.list_writes(scene.cut)], is_story)
+
+
+def _find_headline_write(scene: Scene, own: list[Entry]) -> Write | None:
+    """Return the write that the ending's headline is about, unless that only counts the writes."""
+    ending = scene.cursor.chapter if scene.cursor.is_ending else None
+    account = explain_result(scene.story, own, [], ending)
+    entries = (
+        scene.journal.by_event.get(account.events[-1], []) if account and account.events else []
+    )
+    visible = [one for one in entries if any(is_visible(key, scene.options) for key in one.keys)]
+    return scene.choose_key(visible[-1]) if visible else None
 
 
 def _find_first_link(scene: Scene, key: str) -> Write | None:

@@ -18,6 +18,7 @@ from kubelab.sim.links import get_role
 from kubelab.views.core.drawing.evidence import OPERATIONS, read_field
 from kubelab.views.core.drawing.palette import get_label
 from kubelab.views.core.inspection.etcd_journal import Entry, Journal
+from kubelab.views.etcd_view.fields import ADDED, REMOVED
 
 # A node's name must stay whole until it is drawn, where it is shortened among the others.
 MAX_LENGTH = 80
@@ -65,7 +66,9 @@ UPDATE_WORDS = {
     r"data\.([^=]+)": r"\1",
     r"spec\.(\w+)": r"\1",
     r"(?!metadata)(\w+)": r"\1",
-    r"metadata\.(labels|annotations|finalizers|ownerReferences)": r"\1",
+    r"metadata\.finalizers.*\]=$": f"{REMOVED}finalizer",
+    r"metadata\.finalizers": f"{ADDED}finalizer",
+    r"metadata\.(labels|annotations|ownerReferences)": r"\1",
 }
 
 
@@ -141,7 +144,8 @@ def _summarize_new(obj: Obj, *, shows_data: bool) -> str:
         if (value := read_field(obj, path)) is not None:
             return template.format(value)
     if obj["kind"] in ("ConfigMap", "Secret") and isinstance(obj.get("data"), dict):
-        words = _write_out(obj["data"]) if shows_data else ""
+        # Several values would read as the whole object, and the next cell as its replacement.
+        words = _write_out(obj["data"]) if shows_data and len(obj["data"]) == 1 else ""
         return words or format_count(len(obj["data"]), "value")
     return "no node" if obj["kind"] == "Pod" else ""
 
@@ -154,9 +158,13 @@ def _write_out(data: Mapping[str, object]) -> str:
 
 
 def _summarize_update(changes: list[Change], *, shows_data: bool) -> str:
-    data = {one.path[len("data.") :]: one.new for one in changes if one.path.startswith("data.")}
-    if shows_data and all(data.values()) and (words := _write_out(data)):
-        return words
+    data = {one.path[len("data.") :]: one for one in changes if one.path.startswith("data.")}
+    if shows_data and all(one.new for one in data.values()):
+        added = {f"{'' if one.old else ADDED}{name}": one.new for name, one in data.items()}
+        if words := _write_out(added):
+            return words
+    if data and not any(one.new for one in data.values()):
+        return ", ".join(f"{REMOVED}{name}" for name in data)
     lines = "\n".join(f"{one.path}={' '.join(one.new.split())}" for one in changes)
     for pattern, template in UPDATE_WORDS.items():
         if match := re.search(f"^{pattern}", lines, re.M):

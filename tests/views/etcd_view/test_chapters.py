@@ -92,11 +92,12 @@ def test_a_real_app_opens_on_the_chain_from_its_workload_to_ready():
     cluster.apply(campus.build_manifests())
     cluster.settle()
     view = views.etcd(cluster)
-    chain = {"replicas: 3", "10 created", "14 created", "15 bound", "15 Ready"}
+    chain = {"replicas: 3", "10 created", "14 created", "14 bound", "14 Ready"}
     assert chain <= set(read(view, "write/"))
     assert "ServiceAccount" not in [row["kind"] for row in view.frame["rows"]]
     assert "Volume provisioner" not in read(view, "column/")
-    view.select("page", view.picture().piece("page/right").name)
+    # The database's pod waits for its volume, so it has columns of its own, which are left out.
+    view.select("page", [one for one in view.picture().pieces if "between" in one.label][-1].name)
     assert "Volume provisioner" in read(view, "column/")
     view.select("fold", "other objects")
     assert "ServiceAccount" in [row["kind"] for row in view.frame["rows"]]

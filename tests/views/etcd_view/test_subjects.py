@@ -78,12 +78,14 @@ def test_a_cell_keeps_its_writes_to_other_keys_when_time_passes_between_them():
 
 
 @pytest.mark.slow
-def test_a_folded_cell_shows_its_last_value():
+def test_each_of_the_users_writes_to_a_key_has_its_own_cell():
     cluster = run("create deployment web --image=nginx")
     for replicas in (2, 3):
         cluster.kubectl(f"scale deployment web --replicas={replicas}")
     view = views.etcd(cluster).end()
-    assert list_pills(view)[0] == "replicas: 3 ×2"
+    assert [
+        one["text"] for one in view.frame["history"]["cells"] if "/deployments/" in one["key"]
+    ] == ["replicas: 2", "replicas: 3"]
     assert " ".join(drawn_text(view, "field/").split()) == "− replicas: 2 + replicas: 3"
 
 

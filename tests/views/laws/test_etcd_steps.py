@@ -116,7 +116,12 @@ def check_growth(steps):
     for before, after in pairwise(chain):
         histories = before.frame["history"], after.frame["history"]
         old, new = ([column["writer"] for column in one["columns"]] for one in histories)
-        assert new[: len(old)] == old, after.words
+        if after.kind == ENDING:
+            # The side effects that no chapter has told go where they have happened.
+            rest = iter(new)
+            assert all(one in rest for one in old), after.words
+        else:
+            assert new[: len(old)] == old, after.words
         old, new = ([row["name"] for row in one["rows"]] for one in histories)
         assert [one for one in old if one in new] == [one for one in new if one in old], after.words
         if set(old) <= set(new):

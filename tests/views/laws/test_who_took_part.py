@@ -6,8 +6,8 @@ from functools import cache
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.explain.records.writers import get_author
 from tests.support.tiers import mark_others
+from tests.views.laws.test_etcd_order import is_caused_by
 from tests.views.picture_text import describe_picture
 from tests.views.stored_stories import STORIES, play
 from tests.views.truth import touches
@@ -123,19 +123,9 @@ def test_an_arrow_between_two_writes_follows_the_recorded_causes(story):
     view = views.etcd(c)
     history = view.frame["history"]
     assert history["arrows"] or story not in CHAINS
-    # A cell can stand for several writes, which share their writer and the kind of their object.
-    writes = {
-        one.id: (get_author(one), one.detail["key"].split("/")[2:3])
-        for one in c.trace.iter_from(view.position.story.start - 1)
-        if one.target.startswith("etcd") and "change" in one.detail
-    }
     for ends in history["arrows"]:
-        cause, effect = (writes[history["cells"][at]["event"]] for at in ends)
-        effects = (number for number, write in writes.items() if write == effect)
-        ancestors = (
-            one for number in effects for one in list_ancestors(c, c.trace[number - 1].cause)
-        )
-        assert cause in map(writes.get, ancestors), ends
+        cause, effect = (history["cells"][at]["event"] for at in ends)
+        assert is_caused_by(c, effect, cause), ends
 
 
 def test_a_failure_goes_once_it_may_have_been_repaired():

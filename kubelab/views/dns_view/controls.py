@@ -30,6 +30,7 @@ from kubelab.api.objects import (
 from kubelab.api.references import choose_client, list_clients
 from kubelab.explain.chapters.chapter import STEP
 from kubelab.explain.past import find_object
+from kubelab.explain.traffic.dns.meaning import get_service_label
 from kubelab.network import resolvconf
 from kubelab.network.addresses import is_address, join_host_port
 from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of
@@ -52,7 +53,7 @@ from kubelab.views.core.view import View
 from kubelab.views.dns_view import corefile_editor
 from kubelab.views.dns_view.query_path import get_recorded
 from kubelab.views.request_parts.lookups import TYPES, start_lookup
-from kubelab.views.request_parts.records import get_service_label, get_short_name, list_remedies
+from kubelab.views.request_parts.records import get_short_name, list_remedies
 from kubelab.views.request_parts.shapes import place_control
 
 MAX_NDOTS, MAX_SUGGESTIONS, MAX_NAME_LENGTH = 15, 60, 254

@@ -32,7 +32,8 @@ from kubelab.views.dns_view.words import join_records, narrate_step
 from kubelab.views.request_parts.hops import read_hops
 from kubelab.views.request_parts.lookup_stages import StageKind, read_stages
 from kubelab.views.request_parts.lookups import (
-    Lookup,
+    build_query,
+    choose_exchange,
     find_client,
     find_root,
     group_earlier_lookups,
@@ -112,18 +113,14 @@ def build_lookup_frame(
             data["is_node_off"] = True
         return data | _read_records(cluster, moment, cursor.get_cut(), data)
     _read_start(data, cluster, moment, root)
-    lookup = Lookup(cluster, root, cursor.focus)
+    record = LookupRecord.read(cluster, root, cursor.focus)
     focus = cluster.trace[cursor.focus - 1]
     stages = read_stages(cluster, focus, is_quiz=data["hide"]).parts
     kind = stages[min(cursor.part, len(stages) - 1)].kind
     verdict = None
     if focus.verb == "resolved" and kind == "result":
-        verdict = judge_lookup(LookupRecord.read(cluster, root, focus.id))
-    if kind == "result":
-        lookup.turn_to_result()
-    if verdict and verdict.cause.query:
-        lookup.turn_to(verdict.cause.query.result.id)
-    events = _read_queries(data, lookup, focus)
+        verdict = judge_lookup(record)
+    events = _read_queries(data, record, focus, verdict.cause if verdict else None)
     if cluster.history.hides_causes and data["path"]["plugin"] != "forward":
         # The error would name the plugin that the learner has to find.
         data["path"]["error"] = ""
@@ -278,14 +275,14 @@ def _read_start(data: dict[str, Any], cluster: ClusterLike, moment: Moment, root
     data["facts"] = [cite(root, field) for field in ("resolv_conf", "dots", "ndots")]
 
 
-def _read_queries(data: dict[str, Any], lookup: Lookup, focus: Event) -> list[Event]:
+def _read_queries(
+    data: dict[str, Any], record: LookupRecord, focus: Event, cause: Cause | None
+) -> list[Event]:
     """Add the queries to a frame, and return the events of the one that the picture follows."""
-    queries = data["questions"] = list(lookup.queries)
-    if lookup.end is not None:
-        data["result"] = describe_reply(
-            lookup.end.detail["result"], lookup.end.detail.get("origin") or ""
-        )
-        data["answers"] = [record for query in queries for record in query["answers"]]
+    queries = data["questions"] = [build_query(record, one) for one in record.exchanges]
+    if record.end:
+        data["result"] = describe_reply(record.end["result"], record.end.get("origin") or "")
+        data["answers"] = [answer for query in queries for answer in query["answers"]]
     elif not data["hide"]:
         # After timeouts, the resolver skips names, and it never returns to them.
         tried = {query["name"] for query in queries}
@@ -295,13 +292,14 @@ def _read_queries(data: dict[str, Any], lookup: Lookup, focus: Event) -> list[Ev
             for name in reversed(untried)
             for record_type in data["type"].split("+")
         ]
-    if not lookup.queries:
+    query = choose_exchange(record, cause.query.result if cause and cause.query else None)
+    if query is None:
         data["path"] = read_path([], data["client"], next(iter(data["nameservers"]), ""), focus)
         return []
-    query, events = lookup.queries[lookup.current or 0], lookup.paths[lookup.current or 0]
-    data["current"] = query["name"]
-    data["path"] = read_path(events, data["client"], query["server"], focus)
-    data["arrow"] = find_arrow(data["path"], focus, query["type"])
+    events = query.events
+    data["current"] = query.name
+    data["path"] = read_path(events, data["client"], query.server, focus)
+    data["arrow"] = find_arrow(data["path"], focus, query.type)
     data["hops"] = [hop for event in events for hop in _list_hops(event)][-MAX_HOPS:]
     return events
 

@@ -1,4 +1,4 @@
-"""Find the events of a DNS lookup, and reconstruct its queries from them.
+"""Find the events of a DNS lookup, and describe its queries for a frame.
 
 A lookup starts with a resolver's `lookup` event, and consists of all of that event's consequences
 up to `resolved`.
@@ -13,7 +13,9 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, get
 from kubelab.explain.records.actions import is_action
 from kubelab.explain.records.writers import find_request_start
-from kubelab.network.dns.trail import Outcome, read_trail
+from kubelab.explain.traffic.dns.exchanges import Exchange, is_side_effect
+from kubelab.explain.traffic.dns.queries import describe_origin
+from kubelab.explain.traffic.dns.record import LookupRecord
 from kubelab.network.payloads import describe_reply
 from kubelab.node.runtime.pod_clients import get_depth_change
 from kubelab.sim.kernel import Event
@@ -23,7 +25,6 @@ from kubelab.views.core.drawing.evidence import Fact, cite, compute
 from kubelab.views.core.frames.words import Narration, plural
 from kubelab.views.core.stepping.stop_filter import CopyableFilter
 from kubelab.views.request_parts.hops import OUTSIDE
-from kubelab.views.request_parts.records import get_service_label
 from kubelab.views.request_parts.zones import LOOKUP_ENDS, get_dns_index
 
 TYPES = ("A", "AAAA", "SRV", "PTR", "CNAME")
@@ -142,20 +143,6 @@ def start_lookup(cluster: ClusterLike, options: dict[str, Any]) -> int:
     return token
 
 
-def is_side_effect(event: Event) -> bool:
-    """Check whether an event that a packet caused is not on the packet's path.
-
-    In a large cluster, the first packet to a node starts its components, which then call the API
-    server. The packet itself continues from the `needed` event.
-    """
-    if event.target.startswith("apiserver"):
-        return event.actor.startswith(("kubelet", "kube-proxy/", "kube-network-policies/"))
-    is_agent = event.target.startswith(("kubelets", "kube-proxy/", "kube-network-policies/"))
-    return event.verb in ("start", "announce") or (
-        is_agent and event.verb not in ("needed", "received")
-    )
-
-
 def find_client(trace: Any, lookup: Event) -> str:
     """Return the pod that started a lookup, or an empty string if the trace does not name it."""
     if not lookup.cause:
@@ -224,137 +211,37 @@ def new_query(name: str, record_type: str, state: str, server: str = "") -> Quer
     )
 
 
-class Lookup:
-    """The state of a lookup after one of its events.
-
-    Attributes:
-        queries: The queries that have been sent, in order.
-        paths: For each query, the events in which kernels and servers handled it.
-        current: The index of the query that the picture follows, or None if there is none.
-        end: The event in which the resolver finished, if it has.
-    """
-
-    def __init__(self, cluster: ClusterLike, root: Event, focus: int) -> None:
-        self.queries: list[Query] = []
-        self.paths: list[list[Event]] = []
-        self.current: int | None = None
-        self.end: Event | None = None
-        # The queries that each of the resolver's events sent.
-        self._sent: dict[int, list[int]] = {}
-        # The query that each event belongs to.
-        self._owners: dict[int, int | None] = {root.id: None}
-        # The queries that were about the Service that the name seems to mean.
-        self._label = get_service_label(str(root.detail.get("name")))
-        self._relevant: list[int] = []
-        self._read_resolver(root)
-        for index in range(root.id, focus):
-            event = cluster.trace[index]
-            if (
-                event.cause in self._owners
-                and event.verb != "resolved"
-                and not is_side_effect(event)
-            ):
-                self._read(event)
-
-    def turn_to_result(self) -> None:
-        """Follow the query that explains a finished lookup best, which need not be the last."""
-        if self.end is None or self.end.detail["found"]:
-            return
-        if self.end.detail["result"] == "NXDOMAIN":
-            self.current = next(iter(self._relevant), self.current)
-        # Without any records, a name that exists says more than those that do not.
-        existing = (at for at, query in enumerate(self.queries) if query["rcode"] == "NOERROR")
-        self.current = next(existing, self.current)
-
-    def turn_to(self, result: int) -> None:
-        """Follow the query that the resolver has finished in an event."""
-        closed = (at for at, query in enumerate(self.queries) if query["event"] == result)
-        self.current = next(closed, self.current)
-
-    def _read(self, event: Event) -> None:
-        owner = self._owners[event.id] = self._find_owner(event)
-        self.current = self.current if owner is None else owner
-        if event.target.startswith("resolver/"):
-            self._read_resolver(event, owner)
-        elif owner is not None and event.verb != "needed":
-            self.paths[owner].append(event)
-
-    def _find_owner(self, event: Event) -> int | None:
-        cause = event.cause or 0
-        if cause not in self._sent:
-            return self._owners[cause]
-        # Packets leave, and their timers expire, in the order in which the queries were sent.
-        for index in self._sent[cause]:
-            path, is_open = self.paths[index], self.queries[index]["state"] == "asked"
-            if event.verb == "transmit" and not path:
-                return index
-            has_expired = any(one.verb == "expire" and one.cause == cause for one in path)
-            if event.verb != "transmit" and is_open and not has_expired:
-                return index
-        return None
-
-    def _read_resolver(self, event: Event, owner: int | None = None) -> None:
-        detail = event.detail
-        if event.verb == "next_round" and detail.get("rcode"):
-            for index, query in enumerate(self.queries):
-                if query["state"] == "asked" and query["name"] == detail["name"]:
-                    self._close(index, event)
-        elif owner is not None and (detail.get("rcode") or detail.get("truncated")):
-            self._close(owner, event)
-        self._sent[event.id] = []
-        for place, (name, record_type, server, _) in enumerate(detail.get("sent") or ()):
-            query = new_query(name, record_type, "asked", server)
-            query["facts"].append(cite(event, "sent", place))
-            self._sent[event.id].append(len(self.queries))
-            self.queries.append(query)
-            self.paths.append([])
-        if detail.get("result"):
-            self.end = event
-            # An empty AAAA response often arrives last, but the records are what matters.
-            answered = (index for index, query in enumerate(self.queries) if query["answers"])
-            self.current = next(answered, self.current)
-
-    def _close(self, index: int, event: Event) -> None:
-        query, detail = self.queries[index], event.detail
-        rcode, origin = detail.get("rcode", "truncated"), detail.get("origin") or ""
-        query["state"], query["event"], query["origin"] = "answered", event.id, origin
-        query["rcode"] = describe_reply(rcode, origin)
-        query["answers"] = list(detail.get("answers") or ())
-        query["outcome"] = describe_rcode(rcode, origin)
-        query["facts"].append(cite(event, "rcode"))
-        path = self.paths[index]
-        response = next((one for one in reversed(path) if "records" in one.detail), None)
-        if rcode == "NOERROR":
-            count = (
-                cite(response, "records") if response else compute("length", cite(event, "answers"))
-            )
-            query["records"] = count["value"]
-            query["outcome"] = plural(count["value"], "record") if count["value"] else "no record"
-            query["facts"].append(count)
-        if response is not None and origin:
-            query["reason"] = _describe_origin(response, self._label)
-            source = response.detail.get("source") or {}
-            if "service" in source or source.get("name", "").endswith(f"/{self._label}"):
-                self._relevant.append(index)
+def build_query(record: LookupRecord, exchange: Exchange) -> Query:
+    """Return what the picture shows of a query that has been sent."""
+    query = new_query(exchange.name, exchange.type, "asked", exchange.server)
+    query["facts"].append(cite(exchange.sender, "sent", exchange.place))
+    event, response = exchange.result, exchange.response
+    if event is None:
+        return query
+    rcode, origin = event.detail.get("rcode", "truncated"), event.detail.get("origin") or ""
+    query["state"], query["event"], query["origin"] = "answered", event.id, origin
+    query["rcode"] = describe_reply(rcode, origin)
+    query["answers"] = list(event.detail.get("answers") or ())
+    query["outcome"] = describe_rcode(rcode, origin)
+    query["facts"].append(cite(event, "rcode"))
+    if rcode == "NOERROR":
+        count = cite(response, "records") if response else compute("length", cite(event, "answers"))
+        query["records"] = count["value"]
+        query["outcome"] = plural(count["value"], "record") if count["value"] else "no record"
+        query["facts"].append(count)
+    if response and origin:
+        query["reason"] = describe_origin(record, response)
+    return query
 
 
-def _describe_origin(response: Event, label: str) -> str:
-    detail, source = response.detail, response.detail.get("source") or {}
-    reply = read_trail(detail).reply
-    if reply and reply.outcome is Outcome.CACHED:
-        return "unknown (cached)" if detail["rcode"] == "NXDOMAIN" else "cached"
-    if detail.get("origin") == "upstream":
-        return "unknown upstream" if detail["rcode"] == "NXDOMAIN" else "upstream"
-    if source.get("missing") == "service" and source["name"].endswith(f"/{label}"):
-        return str(source["name"]).replace("/", " has no ")
-    if "total" in source and detail["rcode"] == "NXDOMAIN" and "ports" not in source:
-        return "no such ready pod" if "hostname" in source else "no ready pod"
-    reasons = {
-        "namespace": "no such namespace",
-        "service": "no such Service",
-        "form": "not a Service name",
-    }
-    return reasons.get(source.get("missing", ""), "")
+def choose_exchange(record: LookupRecord, decisive: Event | None) -> Exchange | None:
+    """Choose the query that the picture follows. `decisive` is the result that a verdict names."""
+    latest = max(record.exchanges, key=lambda one: one.latest, default=None)
+    ended = [(one, one.result) for one in record.exchanges if one.result and record.end]
+    named = (one for one, result in ended if decisive and result.id == decisive.id)
+    # An empty AAAA response often arrives last, but the records are what matters.
+    answered = (one for one, result in ended if result.detail.get("answers"))
+    return next(named, None) or next(answered, latest)
 
 
 def group_earlier_lookups(cluster: ClusterLike, before: int) -> list[EarlierLookup]:

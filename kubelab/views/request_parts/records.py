@@ -7,6 +7,7 @@ from typing import Any, TypedDict
 
 from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import Obj, get, labels_of, name_of
+from kubelab.explain.traffic.dns.meaning import get_service_label
 from kubelab.explain.traffic.packets import find_service
 from kubelab.network.resolvconf import CLUSTER_DNS, CLUSTER_DOMAIN
 from kubelab.views.core.drawing.evidence import Fact, cite_object, constant
@@ -81,11 +82,6 @@ def get_hostname(record: str, label: str) -> str:
     """Return the label of an endpoint's own name, unless that only repeats its address."""
     address = record.partition(" ")[2]
     return "" if label == address.replace(".", "-").replace(":", "-") else label
-
-
-def get_service_label(name: str) -> str:
-    """Return the first label of a DNS name, after the port and protocol of an SRV name."""
-    return next((label for label in name.lower().split(".") if not label.startswith("_")), "")
 
 
 def find_namesakes(services: Iterable[str], name: str) -> list[str]:

@@ -26,6 +26,7 @@ from kubelab.explain.records.actions import has_changes
 from kubelab.explain.records.load_counts import DNS_SERVICE
 from kubelab.explain.records.outages import list_stopped_components
 from kubelab.explain.records.writers import iter_causes
+from kubelab.explain.traffic.dns.exchanges import is_side_effect
 from kubelab.explain.traffic.packets import list_slices
 from kubelab.explain.traffic.requests import describe_request, get_responder
 from kubelab.node.runtime.pod_clients import get_depth_change
@@ -63,12 +64,7 @@ from kubelab.views.request_parts.hops import (
     parse_packet_hosts,
     read_gates,
 )
-from kubelab.views.request_parts.lookups import (
-    describe_event,
-    describe_rcode,
-    find_root,
-    is_side_effect,
-)
+from kubelab.views.request_parts.lookups import describe_event, describe_rcode, find_root
 from kubelab.views.request_parts.scene import (
     STALE_REMARKS,
     Backend,

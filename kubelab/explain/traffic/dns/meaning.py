@@ -79,6 +79,11 @@ def read_meaning(record: LookupRecord) -> Meaning:
     )
 
 
+def get_service_label(name: str) -> str:
+    """Return the first label of a DNS name, after the port and protocol of an SRV name."""
+    return next((label for label in name.lower().split(".") if not label.startswith("_")), "")
+
+
 def find_intended_query(record: LookupRecord, meaning: Meaning) -> Query | None:
     """Return the query that the client hoped would be answered, if it was sent."""
     outcomes = record.list_outcomes() if meaning.is_internal else []

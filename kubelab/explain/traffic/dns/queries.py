@@ -5,6 +5,7 @@ from __future__ import annotations
 from kubelab.api.objects import EMPTY
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.sentences import to_upper
+from kubelab.explain.traffic.dns.meaning import get_service_label
 from kubelab.explain.traffic.dns.plugins import describe_rewrite, is_edited, name_plugin
 from kubelab.explain.traffic.dns.record import (
     Detail,
@@ -14,8 +15,9 @@ from kubelab.explain.traffic.dns.record import (
     strip_dot,
 )
 from kubelab.network.dns.narration import explain_missing_name
-from kubelab.network.dns.trail import Outcome
+from kubelab.network.dns.trail import Outcome, read_trail
 from kubelab.sim.interface.plurals import format_count
+from kubelab.sim.kernel import Event
 
 FROM_MEMORY = "It answers from memory, because it watches Services through the API server."
 SILENCES = {"TIMEOUT": "times out", "REFUSED": "is refused", "UNREACHABLE": "finds no route"}
@@ -49,6 +51,27 @@ def describe_query(record: LookupRecord, rejecting_node: str = "") -> Caption | 
     retries = f"This was attempt {tries}." if tries > 1 else ""
     following = _describe_next(record, last, "The resolver")
     return caption._replace(why=join_sentences(caption.why, retries, following))
+
+
+def describe_origin(record: LookupRecord, response: Event) -> str:
+    """Say in a few words where a response came from, or why CoreDNS has no record."""
+    label = get_service_label(record.start.detail["name"])
+    detail, source = response.detail, response.detail.get("source") or {}
+    reply = read_trail(detail).reply
+    if reply and reply.outcome is Outcome.CACHED:
+        return "unknown (cached)" if detail["rcode"] == "NXDOMAIN" else "cached"
+    if detail.get("origin") == "upstream":
+        return "unknown upstream" if detail["rcode"] == "NXDOMAIN" else "upstream"
+    if source.get("missing") == "service" and source["name"].endswith(f"/{label}"):
+        return str(source["name"]).replace("/", " has no ")
+    if "total" in source and detail["rcode"] == "NXDOMAIN" and "ports" not in source:
+        return "no such ready pod" if "hostname" in source else "no ready pod"
+    reasons = {
+        "namespace": "no such namespace",
+        "service": "no such Service",
+        "form": "not a Service name",
+    }
+    return reasons.get(source.get("missing", ""), "")
 
 
 def _describe_next(record: LookupRecord, result: Detail, resolver: str) -> str:

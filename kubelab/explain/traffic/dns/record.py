@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
-from itertools import islice
+from itertools import chain, islice
+from operator import attrgetter
 from typing import Any, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.health.problems import Problems
 from kubelab.explain.records.writers import iter_causes
+from kubelab.explain.traffic.dns.exchanges import Exchange, pair_queries
 from kubelab.explain.traffic.packets import list_consequences
 from kubelab.network.addresses import join_host_port
 from kubelab.network.dns.names import DNS_PORT
@@ -113,7 +115,11 @@ class LookupRecord:
         self.conf = parse(self.start.detail.get("resolv_conf", ""))
         self.is_musl = bool(get_option(self.conf, "musl", 0))
         self.hides_causes = cluster.history.hides_causes
-        self.queries = list(_iter_queries([*self._list_earlier_events(), *events]))
+        searched = [*self._list_earlier_events(), *events]
+        exchanges = pair_queries(searched)
+        self.queries = list(_iter_queries(searched, exchanges))
+        # This lookup's own queries, including those that are still in flight.
+        self.exchanges = [one for one in exchanges if one.sender.id >= self.start.id]
         own = [one.detail for one in events if one.target == self.start.target]
         self.end: Detail = next((one for one in reversed(own) if "result" in one), {})
         self.sent = sum(len(one.get("sent", ())) for one in own)
@@ -174,43 +180,56 @@ class LookupRecord:
         return [one for one in reversed(earlier) if one.id >= first]
 
 
-def _iter_queries(events: Sequence[Event]) -> Iterator[Query]:
-    # For each event, the resolver's event that sent its query, and the one in which that arrived.
-    senders: dict[int | None, int] = {}
-    arrivals: dict[int | None, Event] = {}
-    packets: dict[int, list[Event]] = {}
-    truncations: dict[str, int] = {}
-    # For each name and type, the latest event of the server that was asked, and of one behind it.
-    handlings: dict[tuple[str, str], Event] = {}
-    relays: dict[tuple[str, str], Event] = {}
-    for event in events:
-        detail, sender = event.detail, senders.get(event.cause, 0)
-        if event.target.startswith("resolver/"):
-            senders[event.id] = event.id
-            if detail.get("truncated"):
-                truncations[detail["name"]] = event.id
-            if "rcode" in detail:
-                key, retry = (
-                    (detail["name"], detail.get("type", "A")),
-                    truncations.get(detail["name"]),
-                )
-                sent = packets.get(retry or sender, ())
-                yield _keep_own(
-                    Query(event, handlings.get(key), sent, bool(retry), relays.get(key))
-                )
+def _iter_queries(events: Sequence[Event], exchanges: Sequence[Exchange]) -> Iterator[Query]:
+    """Yield the attempts that the resolver has finished, in that order."""
+    for result in events:
+        if "rcode" not in result.detail or not result.target.startswith("resolver/"):
             continue
-        senders[event.id] = sender
-        is_server = event.target.startswith("coredns/") and "name" in detail
-        arrival = arrivals.get(event.cause, event if is_server else None)
-        if arrival is None:
-            if event.target.startswith("kernel/"):
-                packets.setdefault(sender, []).append(event)
+        name, kind = result.detail["name"], result.detail.get("type", "A")
+        sent = [one for one in exchanges if one.name == name and one.sender.id < result.id]
+        own = [one for one in sent if one.result is result]
+        if result.verb == "next_round":
+            # musl has given up on the name, so its last round stands for all of them.
+            own = [one for one in sent if one.sender is sent[-1].sender]
+        packets = sorted(chain.from_iterable(map(_list_packets, own)), key=attrgetter("id"))
+        is_truncated = any(
+            one.result and one.result.id < result.id and one.result.detail.get("truncated")
+            for one in sent
+        )
+        # A retry can end while CoreDNS is still working on an earlier attempt.
+        work = [row for one in sent if one.type == kind for row in _iter_work(one, result.id)]
+        work.sort(key=lambda row: row[0].id)
+        handling = next((event for event, is_relay in reversed(work) if not is_relay), None)
+        relayed = next((event for event, is_relay in reversed(work) if is_relay), None)
+        packets = [one for one in packets if one.id < result.id]
+        yield _keep_own(Query(result, handling, packets, is_truncated, relayed))
+
+
+def _is_arrival(event: Event) -> bool:
+    return event.target.startswith("coredns/") and "name" in event.detail
+
+
+def _list_packets(exchange: Exchange) -> list[Event]:
+    """List the kernels' events of a query, except those that CoreDNS has caused."""
+    packets, served = [], set[int | None]()
+    for event in exchange.events:
+        if _is_arrival(event) or event.cause in served:
+            served.add(event.id)
+        elif event.target.startswith("kernel/"):
+            packets.append(event)
+    return packets
+
+
+def _iter_work(exchange: Exchange, before: int) -> Iterator[tuple[Event, bool]]:
+    """Yield CoreDNS's events for a query, and whether each is that of a server behind it."""
+    arrival = next(filter(_is_arrival, exchange.events), None)
+    for event in exchange.events:
+        if arrival is None or not arrival.id <= event.id < before:
             continue
-        arrivals[event.id], key = arrival, (arrival.detail["name"], arrival.detail["type"])
         if event is arrival or (event.verb == "answered" and event.target == arrival.target):
-            handlings[key] = event
-        elif "source" in detail and "loaded" in detail:
-            relays[key] = event
+            yield event, False
+        elif "source" in event.detail and "loaded" in event.detail:
+            yield event, True
 
 
 def _keep_own(query: Query) -> Query:

@@ -17,5 +17,9 @@ class Caption(NamedTuple):
         return f"{self.title}. {self.why}".strip()
 
 
+def add_cause(state: str, cause: str) -> str:
+    return f"{state}, because {cause}" if cause else state
+
+
 def join_sentences(*sentences: str) -> str:
     return " ".join(filter(None, sentences))

@@ -95,10 +95,7 @@ FAULTS: Table = {
     },
     "begin": {
         "node": "You power on {node}.",
-        "ends": (
-            "You start {started}, but it exits immediately because the container runtime is not "
-            "running."
-        ),
+        "ends": "You start {started}{result}.",
         "": "You start {started}.",
     },
     "begin_again": {
@@ -145,14 +142,15 @@ def _describe_with_table(table: Table, event: Event) -> str:
     return tell(table, event) or describe_client_event(event)
 
 
-def _describe_fault_event(event: Event) -> str:
+def describe_fault_event(event: Event, *, has_result: bool = True) -> str:
+    """Describe an injected fault, with or without what follows from it."""
     detail: Any = event.detail
     again = describe_component(str(detail.get("again", "")))
     place = str(detail.get("runtime", "")).partition("/")[2]
     values: dict[str, str | bool] = {"again": again, "node_of": place}
     if event.actor == "faults" and detail.get("node"):
         values["is_planned"] = True
-    return world.tell(event._replace(detail=detail | values), FAULTS)
+    return world.tell(event._replace(detail=detail | values), FAULTS, has_result=has_result)
 
 
 # The narration function for each role. A string names a function to import on first use.
@@ -160,7 +158,7 @@ NARRATORS: dict[str, str | Callable[[Event], str]] = {
     "you": _describe_user_event,
     "outside": "api.client.narration:describe_outside_event",
     "kubeadm": partial(_describe_with_table, KUBEADM),
-    "faults": _describe_fault_event,
+    "faults": describe_fault_event,
     "metrics-server": partial(_describe_with_table, METRICS),
     "prometheus-adapter": partial(_describe_with_table, METRICS),
     "clock": world.describe_clock_event,

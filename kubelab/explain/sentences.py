@@ -55,9 +55,7 @@ def merge_actions(groups: list[list[str]]) -> str:
 
 
 def _merge_objects(sentences: list[str]) -> str:
-    # A consequence would seem to follow from all the actions.
-    clauses = (re.split(", so | so that |, but ", one)[0] for one in sentences)
-    rows = [one.removeprefix("You ").split() for one in dict.fromkeys(clauses)]
+    rows = [one.removeprefix("You ").split() for one in dict.fromkeys(sentences)]
     columns = takewhile(lambda words: len(set(words)) == 1, zip(*rows, strict=False))
     shared = min(len(list(columns)), *(len(row) - 1 for row in rows))
     # Each object keeps its article.

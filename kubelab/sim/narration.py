@@ -10,17 +10,17 @@ from kubelab.sim.templates import tell as from_table
 
 FAULTS: Table = {
     "partition": {
-        "replaces": "You replace the partition so that {here} can no longer reach {there}.",
+        "replaces": "You replace the partition{result}.",
         "reconnects": "You replace the partition with one of {parts:part}.",
-        "pair": "You partition the network so that {here} can no longer reach {there}.",
+        "pair": "You partition the network{result}.",
         "": "You partition the network into {parts:part}.",
     },
-    "heal": {"": "You heal the network, so all components can reach each other again."},
-    "slow": {"": "You change the link between {between} so that each message takes {seconds} s."},
+    "heal": {"": "You heal the network{result}."},
+    "slow": {"": "You change the link between {between}{result}."},
     "spoil": {"": "You make the network drop {share}% of the messages from {sender} to {to}."},
     "clock": {"": "You change the speed of the clock on {member}."},
     "slow_disk": {
-        "fsync_ms": "You slow down the disk of {member}, so that each fsync takes {fsync_ms} ms.",
+        "fsync_ms": "You slow down the disk of {member}{result}.",
         "": "You repair the disk of {member}.",
     },
     "add_member": {"": "You set up {member} with an empty disk."},
@@ -28,6 +28,14 @@ FAULTS: Table = {
     "halt": {"": "You stop {stopped}."},
     "begin": {"": "You start {started}."},
     "start": {"": "You can now inject faults."},
+}
+# What fills `{result}`. A sentence about several faults leaves it out.
+RESULTS: Table = {
+    "partition": {"": " so that {here} can no longer reach {there}"},
+    "heal": {"": ", so all components can reach each other again"},
+    "slow": {"": " so that each message takes {seconds} s"},
+    "slow_disk": {"": ", so that each fsync takes {fsync_ms} ms"},
+    "begin": {"": ", but it exits immediately because the container runtime is not running"},
 }
 CLOCK: Table = {
     "start": {"": "The simulation clock starts."},
@@ -47,7 +55,7 @@ CLOCK: Table = {
 }
 
 
-def tell(event: Event, table: Table = FAULTS) -> str:
+def tell(event: Event, table: Table = FAULTS, *, has_result: bool = True) -> str:
     """Describe an injected fault. A full cluster passes a larger table of templates."""
     detail: Any = event.detail
     sides = [_describe_side(group) for group in detail.get("groups") or ((),)]
@@ -66,7 +74,8 @@ def tell(event: Event, table: Table = FAULTS) -> str:
             [describe_component(name) for name in detail.get("started") or ()]
         ),
     }
-    return from_table(table, event, **values) or "You inject a fault."
+    result = from_table(RESULTS, event, **values) if has_result else ""
+    return from_table(table, event, **values, result=result) or "You inject a fault."
 
 
 def describe_clock_event(event: Event) -> str:

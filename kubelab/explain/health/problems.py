@@ -31,7 +31,7 @@ from kubelab.explain.readers import transitions
 from kubelab.explain.readers.milestones import is_well_formed
 from kubelab.explain.readers.rejections import summarize_tally
 from kubelab.explain.records import settings
-from kubelab.explain.records.hold_reasons import DELETION_HOLDS, HOLD_REASONS
+from kubelab.explain.records.hold_reasons import DELETION_HOLDS
 from kubelab.explain.records.holds import fill_hold_text, find_subject, get_reason, name_subject
 from kubelab.explain.records.origins import find_refused_request
 from kubelab.explain.records.outages import Outages
@@ -66,10 +66,8 @@ STATES: dict[str, str] = {
     Reason.OTHER_SCHEDULER: "{subject} waits for {scheduler}, which has made no decision",
     Reason.STARTING: "{subject} is not Ready yet",
     Reason.NO_SETUP: "{subject} cannot be set up: {message:…}",
-    Reason.PROBE_KILLS: "the kubelet keeps killing container {container} of {subject}, because its "
-    "{probe} probe fails: {message:…}",
-    Reason.HOOK_KILLS: "the kubelet keeps killing container {container} of {subject}, because its "
-    "postStart hook fails: {message:…}",
+    Reason.PROBE_KILLS: "the kubelet keeps killing container {container} of {subject}",
+    Reason.HOOK_KILLS: "the kubelet keeps killing container {container} of {subject}",
     Reason.RESTARTS: "container {container} of {subject} has restarted repeatedly, most "
     "recently after exit code {exit_code}",
     Reason.TERMINATING: "{subject} is terminating",
@@ -78,12 +76,18 @@ STATES: dict[str, str] = {
     Reason.NODE_LOST: "{subject} is on a node that cannot run it or report on it",
     Reason.NOT_EMPTIED: "{subject} is not removed: {message:…}",
     Reason.NO_ENDPOINTS: "{subject} has no ready endpoints",
-    Reason.PODS_DELETED: "{subject} has no ready endpoints, because its pods have been deleted",
+    Reason.PODS_DELETED: "{subject} has no ready endpoints",
     Reason.UNAVAILABLE: "{subject} is unavailable: {message:…}",
     Reason.LOST: "{subject} has lost its volume {volume}",
     Reason.NOT_READY: "{subject} is NotReady: {message:…}",
     Reason.UNDER_PRESSURE: "{subject} is under {condition}",
     Reason.CORDONED: "{subject} is cordoned",
+}
+# Why a subject is in one of those states, as a hold's `because`.
+CAUSES: dict[str, str] = {
+    Reason.PROBE_KILLS: "its {probe} probe fails: {message:…}",
+    Reason.HOOK_KILLS: "its postStart hook fails: {message:…}",
+    Reason.PODS_DELETED: "its pods have been deleted",
 }
 # Shorter sentences, to follow "because" where the subject has been named.
 BRIEFS: dict[str, str] = {
@@ -94,10 +98,8 @@ BRIEFS: dict[str, str] = {
     "slow start": "its program is still starting",
     Reason.PROBE_FAILS: "the {probe} probe fails: {message:…}",
     Reason.PROBE_ERROR: "the {probe} probe cannot run: {message:…}",
-    Reason.PROBE_KILLS: "the {probe} probe keeps failing ({message:…}), so the kubelet keeps "
-    "killing container {container}",
-    Reason.HOOK_KILLS: "the postStart hook keeps failing, so the kubelet keeps killing container "
-    "{container}",
+    Reason.PROBE_KILLS: "the {probe} probe keeps failing ({message:…})",
+    Reason.HOOK_KILLS: "the postStart hook keeps failing",
     Reason.INIT_CONTAINER: "the init container {container} has not {goal}",
     Reason.UNSCHEDULABLE: "no node fits: {message:…}",
     Reason.NO_CHOICE: "the scheduler chose no node: {message:…}",
@@ -110,6 +112,10 @@ BRIEFS: dict[str, str] = {
     Reason.FAILED: "{message:…}",
     Reason.NOT_READY: "{subject} is NotReady",
 }
+# What follows from some of the briefs.
+CONSEQUENCES: dict[str, str] = dict.fromkeys(
+    (Reason.PROBE_KILLS, Reason.HOOK_KILLS), ", so the kubelet keeps killing container {container}"
+)
 REMEDIES: dict[str, str] = {
     Reason.OWN_POD: "Set maxUnavailable to 1.",
     Reason.CORDONED: "Uncordon {subject}.",
@@ -199,6 +205,8 @@ class Problem(NamedTuple):
         detail: Full sentences that add to the text.
         parts: For a fault of several nodes or components, the same fault for each of them.
         setting: The changed setting, if that is what this link is.
+        state: The text without its own cause, if it has one.
+        gist: The brief without its consequence, if it has one.
     """
 
     subject: Subject
@@ -214,6 +222,8 @@ class Problem(NamedTuple):
     detail: str = ""
     parts: tuple[Problem, ...] = ()
     setting: Difference | None = None
+    state: str = ""
+    gist: str = ""
 
     @property
     def chain(self) -> list[Problem]:
@@ -290,23 +300,28 @@ def _from_fault(fault: Fault, cause: Problem | None = None) -> Problem:
 def _from_hold(hold: Hold, cause: Problem | None = None) -> Problem:
     """Put a hold into words. One without a holder is an inference."""
     row, reason = get_reason(hold), hold.reason
-    sentence = row.sentence if reason in HOLD_REASONS else STATES.get(reason, row.sentence)
+    if reason in STATES:
+        row = row._replace(state=STATES[reason], because=CAUSES.get(reason, ""))
     is_oom = hold.values.get("exit_reason") == "OOMKilled" and reason == Reason.CRASH_BACK_OFF
-    brief = BRIEFS.get("out of memory" if is_oom else reason, sentence)
+    brief = BRIEFS.get("out of memory" if is_oom else reason, row.sentence)
     remedy = REMEDIES.get(reason, row.remedy)
-    short = Obj({**hold.values, "message": shorten_message(str(hold.values.get("message")))})
+    message = shorten_message(str(hold.values.get("message")))
+    short = hold._replace(values=Obj(hold.values, message=message))
+    consequence = CONSEQUENCES.get(reason, "")
     is_timed = bool(hold.until_ns) and not row.recurs and reason not in LASTING
     return Problem(
         hold.subject,
         reason,
-        fill_hold_text(sentence, hold),
-        fill_hold_text(brief, hold._replace(values=short)),
+        fill_hold_text(row.sentence, hold),
+        fill_hold_text(brief + consequence, short),
         cause,
         hold.values,
         fill_hold_text(remedy, hold),
         not hold.holder,
         is_timed or reason in PASSING,
         hold if hold.holder else None,
+        state=fill_hold_text(row.state, hold) if row.because else "",
+        gist=fill_hold_text(brief, short) if consequence else "",
     )
 
 

@@ -83,7 +83,7 @@ def explain(problem: Problem, text: str = "") -> str:
         # The error only says once more that the object is missing, or not bound.
         symptom = problem.text.removesuffix(f": {problem.values.get('message')}")
         return f"{symptom}, because {root.brief}"
-    return f"{problem.text.partition(', because ')[0]}, because {root.brief}"
+    return f"{problem.state or problem.text}, because {root.brief}"
 
 
 def list_troubles(problems: Problems) -> list[Problem]:
@@ -122,13 +122,13 @@ def list_troubles(problems: Problems) -> list[Problem]:
         if first.reason == Reason.FAILED and get_workload(pod) and not is_deleted(pod):
             label = PodSummary(pod).label
             text = f"{who.replace(' pod', ' failed pod', 1)} {verb} still listed ({label})"
-            troubles.append(first._replace(text=text, reason=Reason.LEFT_OVER))
+            troubles.append(first._replace(text=text, state="", reason=Reason.LEFT_OVER))
         else:
             counted = (
                 {"pods": len(group), "app": name, "status": status} if get_workload(pod) else {}
             )
             text = explain(first, f"{who} {verb} {status}")
-            troubles.append(first._replace(text=text, values={**first.values, **counted}))
+            troubles.append(first._replace(text=text, state="", values={**first.values, **counted}))
     return troubles + [one._replace(text=explain(one)) for one in others]
 
 

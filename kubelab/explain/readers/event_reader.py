@@ -9,6 +9,7 @@ from kubelab.api.client.reasons import REASONS
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.errors import ETCD_TIMEOUT
 from kubelab.api.objects import Obj, get
+from kubelab.explain.narration import describe_fault_event
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import NO_SUBJECT, OWN_CONTROLLERS, SYSTEM, Milestone
 from kubelab.explain.records.actions import (
@@ -61,6 +62,7 @@ def read_action(cluster: ClusterLike, event: Event) -> Milestone:
         stops_load=(event.target, verb) == ("load", "end"),
         is_request=verb in WRITING_VERBS,
         is_fault=event.target == "faults",
+        action=describe_fault_event(event, has_result=False) if event.target == "faults" else "",
         is_command=verb in (*NODE_COMMAND_VERBS, "write", "login_reply"),
         may_repair=verb in ("begin", "heal", "write_file", *NODE_COMMAND_VERBS),
         pod=find_target_pod(event),

@@ -12,6 +12,7 @@ from __future__ import annotations
 from enum import Enum, auto
 from typing import NamedTuple
 
+from kubelab.explain.captions import add_cause
 from kubelab.sim.records.reason_names import Reason
 
 
@@ -34,7 +35,7 @@ class HoldReason(NamedTuple):
 
     Attributes:
         label: The short name, for the time track and a countdown.
-        sentence: A clause about the subject, without a final period.
+        state: A clause about the subject, without a final period.
         purpose: What follows "The kubelet waits 20 s". It fits several subjects at once.
         rule: The rule of Kubernetes behind the hold, as a sentence.
         remedy: What ends the hold, if that is certain.
@@ -45,10 +46,11 @@ class HoldReason(NamedTuple):
         setting: The value that its rule quotes. A wait with another such value is told again.
         lag_seconds: How long after the time that it names its holder acts. No countdown shows this.
         countdown: How to say how much of it is left.
+        because: The clause that says why the subject is in that state, if it needs one.
     """
 
     label: str
-    sentence: str
+    state: str
     purpose: str
     rule: str = ""
     remedy: str = ""
@@ -59,6 +61,11 @@ class HoldReason(NamedTuple):
     setting: str = ""
     lag_seconds: int = 0
     countdown: str = "{left} left"
+    because: str = ""
+
+    @property
+    def sentence(self) -> str:
+        return add_cause(self.state, self.because)
 
 
 # The first probe comes with the first period that ends after the delay, which can be much later.
@@ -88,10 +95,18 @@ def _retry(
     rule: str = "Repeated failures are retried slowly.",
     *,
     telling: Telling = Telling.IF_OPEN,
+    because: str = "",
 ) -> HoldReason:
     purpose = "before it tries again"
     return HoldReason(
-        "Back-off", sentence, purpose, rule, recurs=True, is_retry=True, telling=telling
+        "Back-off",
+        sentence,
+        purpose,
+        rule,
+        recurs=True,
+        is_retry=True,
+        telling=telling,
+        because=because,
     )
 
 
@@ -122,10 +137,10 @@ HOLD_REASONS: dict[str, HoldReason] = {
     # A Deployment waits on its new ReplicaSet.
     Reason.MAX_UNAVAILABLE: HoldReason(
         "maxUnavailable",
-        "{subject} keeps its remaining old pods, because {least} must be available "
-        "(maxUnavailable is {unavailable}, maxSurge is {surge})",
+        "{subject} keeps its remaining old pods",
         "for new pods to become available",
         telling=Telling.ALWAYS,
+        because="{least} must be available (maxUnavailable is {unavailable}, maxSurge is {surge})",
     ),
     # On an old pod.
     Reason.RECREATE: HoldReason(
@@ -216,17 +231,19 @@ HOLD_REASONS: dict[str, HoldReason] = {
     # On a pod that is not Ready, if there is one. It blocks only a client that wants to evict.
     Reason.BUDGET: HoldReason(
         "Budget",
-        "{subject} allows no eviction, because it requires {least:healthy pod} and has {healthy}",
+        "{subject} allows no eviction",
         "for more healthy pods",
         "An eviction is refused if it would leave too few healthy pods.",
         blocks=False,
         telling=Telling.ALWAYS,
+        because="it requires {least:healthy pod} and has {healthy}",
     ),
     # Services.
     Reason.NO_MATCHING_PODS: HoldReason(
         "No pods",
-        "{subject} has no endpoints, because no pod matches {selector}",
+        "{subject} has no endpoints",
         "for a pod that matches the selector",
+        because="no pod matches {selector}",
     ),
     Reason.LOAD_BALANCER: HoldReason(
         "Cloud",
@@ -245,9 +262,10 @@ HOLD_REASONS: dict[str, HoldReason] = {
     # On the StorageClass.
     Reason.NO_CLASS: HoldReason(
         "No class",
-        "{subject} gets no volume, because {on} does not exist",
+        "{subject} gets no volume",
         "for the StorageClass",
         remedy="Create {on}.",
+        because="{on} does not exist",
     ),
     Reason.NO_VOLUME: HoldReason(
         "No volume",
@@ -272,13 +290,15 @@ HOLD_REASONS: dict[str, HoldReason] = {
     ),
     Reason.PROVISIONER: HoldReason(
         "Provisioner",
-        "{subject} has no volume, because the provisioner {provisioner} has not created one",
+        "{subject} has no volume",
         "for the provisioner",
+        because="the provisioner {provisioner} has not created one",
     ),
     Reason.UNKNOWN_PROVISIONER: HoldReason(
         "Provisioner",
-        "{subject} has no volume, because kubelab does not simulate the provisioner {provisioner}",
+        "{subject} has no volume",
         "for the provisioner",
+        because="kubelab does not simulate the provisioner {provisioner}",
     ),
     # On the StorageClass.
     Reason.NOT_PROVISIONED: HoldReason(
@@ -343,10 +363,11 @@ HOLD_REASONS: dict[str, HoldReason] = {
     # On the APIService.
     Reason.DISCOVERY: HoldReason(
         "Discovery",
-        "{subject} is not removed, because {on} is unavailable",
+        "{subject} is not removed",
         "for an aggregated API",
         "A namespace is removed only when every API has confirmed that it is empty.",
         "Repair or delete {on}.",
+        because="{on} is unavailable",
     ),
     # Nodes.
     Reason.HEARTBEAT: HoldReason(
@@ -357,14 +378,16 @@ HOLD_REASONS: dict[str, HoldReason] = {
     ),
     Reason.ALL_NODES_DOWN: HoldReason(
         "No evictions",
-        "no pods are evicted from {subject}, because no node is Ready",
+        "no pods are evicted from {subject}",
         "for any node to be Ready",
         "When all nodes fail at once, the fault is more likely in the control plane's network.",
+        because="no node is Ready",
     ),
     Reason.ZONE_DOWN: HoldReason(
         "No evictions",
-        "no pods are evicted from {subject}, because most nodes of its small zone are not Ready",
+        "no pods are evicted from {subject}",
         "for more nodes to be Ready",
+        because="most nodes of its small zone are not Ready",
     ),
     Reason.EVICTION_RATE: HoldReason(
         "Taint",
@@ -380,10 +403,11 @@ HOLD_REASONS: dict[str, HoldReason] = {
     # A pod, on its node. `taints`.
     Reason.TOLERATION: HoldReason(
         "Toleration",
-        "{subject} is not evicted yet, because it tolerates the taint of {on} for a while",
+        "{subject} is not evicted yet",
         "for the pods' toleration to expire",
         "A pod stays on the tainted node until its tolerationSeconds ({seconds}) are over.",
         setting="seconds",
+        because="it tolerates the taint of {on} for a while",
     ),
     # A pod, on its node.
     Reason.NODE_DELETED: HoldReason(
@@ -458,8 +482,9 @@ HOLD_REASONS: dict[str, HoldReason] = {
     # On the node.
     Reason.NETWORK: HoldReason(
         "No network",
-        "{subject} cannot start, because the network of {on} is not ready",
+        "{subject} cannot start",
         "for the pod network",
+        because="the network of {on} is not ready",
     ),
     Reason.NO_RUNTIME: HoldReason(
         "No runtime",
@@ -480,8 +505,9 @@ HOLD_REASONS: dict[str, HoldReason] = {
     ),
     # `state` is the waiting reason in the pod's status.
     Reason.PULL_FAILED: _retry(
-        "{subject} cannot start, because {image} cannot be pulled: {message:…}",
+        "{subject} cannot start",
         telling=Telling.NEVER,
+        because="{image} cannot be pulled: {message:…}",
     ),
     # `state` as above. On the ConfigMap or Secret, if one is missing.
     Reason.CANNOT_START: _retry(
@@ -503,9 +529,10 @@ HOLD_REASONS: dict[str, HoldReason] = {
     # The pod runs a component, such as a second scheduler. It may be Ready nevertheless.
     Reason.FORBIDDEN: HoldReason(
         "Forbidden",
-        "{subject} cannot do its work, because the API server refuses its requests: {message:…}",
+        "{subject} cannot do its work",
         "for permission",
         telling=Telling.NEVER,
+        because="the API server refuses its requests: {message:…}",
     ),
     Reason.INIT_CONTAINER: HoldReason(
         "Init",
@@ -515,11 +542,11 @@ HOLD_REASONS: dict[str, HoldReason] = {
     ),
     Reason.OTHER_CONTAINERS: HoldReason(
         "Still running",
-        "{subject} is not finished, because container {container} still runs after {exited} has "
-        "exited",
+        "{subject} is not finished",
         "for the other containers to exit",
         "A pod ends only when all its containers have exited, apart from sidecars in "
         "initContainers.",
+        because="container {container} still runs after {exited} has exited",
     ),
     Reason.HOOK: HoldReason(
         "Hook",
@@ -529,13 +556,13 @@ HOLD_REASONS: dict[str, HoldReason] = {
     ),
     Reason.PROBE_DELAY: HoldReason(
         "Probe delay",
-        "{subject} is not Ready yet, because it gets no {probe} probe in its first {seconds} s "
-        "(initialDelaySeconds)",
+        "{subject} is not Ready yet",
         "before the first {probe} probe",
         "Probes run at fixed intervals, but not in the first {seconds} s (initialDelaySeconds).",
         telling=Telling.IF_SHORT,
         setting="seconds",
         countdown=FIRST_PROBE,
+        because="it gets no {probe} probe in its first {seconds} s (initialDelaySeconds)",
     ),
     Reason.LIVENESS_DELAY: _timer(
         "Probe delay",

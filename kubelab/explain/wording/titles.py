@@ -18,7 +18,7 @@ from kubelab.explain.readers.milestone_kinds import (
 )
 from kubelab.explain.readers.milestones import NEW, Milestone
 from kubelab.explain.records.hold_reasons import Telling
-from kubelab.explain.records.holds import describe_hold, fill_hold_text, get_reason
+from kubelab.explain.records.holds import fill_hold_text, get_reason
 from kubelab.explain.records.permissions import explain_access, name_user
 from kubelab.explain.sentences import (
     MAX_NOTE_LENGTH,
@@ -106,7 +106,7 @@ def _describe_decision(milestone: Milestone, *, has_rule: bool, is_plural: bool)
 
 def _describe_hold(hold: Hold) -> tuple[str, str]:
     row = get_reason(hold)
-    state, _, cause = describe_hold(hold).partition(", because ")
+    state, cause = fill_hold_text(row.state, hold), fill_hold_text(row.because, hold)
     rule = "" if row.telling is Telling.IF_SHORT else fill_hold_text(row.rule, hold)
     return shorten_note(state), join_sentences([cause, rule])
 
@@ -342,11 +342,13 @@ def _quote_command(sentence: str) -> str:
 
 def _quote_narration(group: Group) -> str:
     """Fit the sentence of `c.tell` into a title. Several faults share one."""
-    if not group[0].values.get("is_fault"):
+    if not group[0].values.get("is_fault") or len({one.narration for one in group}) == 1:
         return shorten_note(_quote_one(group[0]))
     verbs: dict[object, list[str]] = {}
     for one in group:
-        verbs.setdefault(_identify_fault(one), []).append(_quote_one(one))
+        # A result would seem to follow from all the actions.
+        action = _quote_one(one._replace(narration=one.values["action"]))
+        verbs.setdefault(_identify_fault(one), []).append(action)
     return shorten_note(merge_actions(list(verbs.values())))
 
 

@@ -4,6 +4,7 @@ import re
 
 import pytest
 
+from kubelab import Cluster, views
 from kubelab.explain.endings.wording import list_details
 from kubelab.explain.sentences import merge_actions
 from tests.explain.endings.test_ending_record import boot, finish
@@ -82,10 +83,20 @@ def test_the_faults_of_one_line_are_one_action(c):
             "You stop the scheduler and the API server",
         ),
         (
-            [["You partition the network so that a can no longer reach b"], ["You stop etcd-1"]],
+            [["You partition the network"], ["You stop etcd-1"]],
             "You partition the network and stop etcd-1",
         ),
     ],
 )
 def test_actions_share_their_verb(groups, merged):
     assert merge_actions(groups) == merged
+
+
+def test_only_a_fault_by_itself_is_told_with_its_result():
+    c = Cluster(1, etcd=3, dns=False)
+    c.settle()
+    c.faults.partition("etcd-1")
+    assert "can no longer reach" in views.architecture(c.fork()).chapters[0].why
+    c.faults.stop("scheduler")
+    title = views.architecture(c).chapters[0].title
+    assert title == "You partition the network and stop the scheduler"

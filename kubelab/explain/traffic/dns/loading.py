@@ -22,7 +22,7 @@ def find_unloaded_corefile(record: LookupRecord, query: Query) -> Cause | None:
     why = "The kubelet has to update the file, and CoreDNS to reload it, in up to two minutes."
     title = "CoreDNS has not loaded the changed Corefile yet"
     if not query.response["loaded"][1]:
-        title = title.removesuffix(" yet")
+        title = "CoreDNS has not loaded the changed Corefile"
         why = "Its old Corefile has no reload plugin, so only a restart loads the new one."
     return Cause(Decider.NOT_LOADED, title, why, query)
 

@@ -171,11 +171,7 @@ def describe_pod_trouble(story: StoryState, waiting: list[Obj]) -> PodTrouble | 
     if problem := story.ending.headline.problem:
         root = problem.root
         is_pods_own = root.subject.kind == "Pod" and root.reason in IN_PROGRAM
-        return (
-            {"place": root.subject.key, "text": root.brief.partition(", so ")[0]}
-            if is_pods_own
-            else None
-        )
+        return {"place": root.subject.key, "text": root.gist or root.brief} if is_pods_own else None
     for fact in (fact for effect in story.ending.effects for fact in effect.facts):
         cause = fact.values.get("reason")
         if isinstance(cause, Milestone) and cause.kind in (

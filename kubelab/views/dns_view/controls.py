@@ -60,6 +60,7 @@ MAX_NDOTS, MAX_SUGGESTIONS, MAX_NAME_LENGTH = 15, 60, 254
 # The room for a name in its field, beside the caption.
 NAME_WIDTH = 140
 QUERIES_LINK_WIDTH = 130
+CORNER = ("queries", -1, 0)
 DNS_POLICIES = ("Default", "ClusterFirst", "ClusterFirstWithHostNet", "None")
 CLIENT_IMAGE = "registry.k8s.io/e2e-test-images/jessie-dnsutils:1.3"
 COREDNS = "kube-system/coredns"
@@ -266,13 +267,14 @@ class DnsControls:
                 # The picture is about the request that followed, or about another client.
                 others.append(replace(card.pop("ndots"), place="unlisted"))
             others.append(Control("client", "Client", "menu", fields=self._list_client_changes()))
-        others += self._offer_editor()
+        editors = self._offer_editor()
+        others += editors
         if self.data["origin"] and self.data["covers_lookup"]:
             link = Control("details", "Show the queries", style="link", apply=self._deselect)
-            others.append(replace(link, at=("queries", -1, 0)))
+            others.append(replace(link, at=CORNER))
         elif self._shows_chain():
             link = Control("details", "Show the queries", style="link", apply=self._hide_chain)
-            others.append(replace(link, at=("queries", -1, 0)))
+            others.append(replace(link, at=CORNER))
         elif self.data["scene"] and not (self.data["request"] or self.data["origin"]):
             others += [card["action"]] if "action" in card else []
             card["action"] = Control("details", "Show the queries", apply=self._show_details)
@@ -280,7 +282,9 @@ class DnsControls:
             label = "Show the queries" if self.data["shows_file"] else "Show resolv.conf"
             label = "Show the records" if self.data["shows_file"] and self.data["origin"] else label
             link = Control("details", label, style="link", apply=self._show_details)
-            others.append(replace(link, at=("queries", -1, 0)))
+            # There is room for one link, and mending the Corefile matters more.
+            is_taken = any(one.at for one in editors)
+            others.append(replace(link, style="") if is_taken else replace(link, at=CORNER))
         placed = [place_control(control, slot, self.view.width) for slot, control in card.items()]
         return [*placed, *others]
 
@@ -308,13 +312,16 @@ class DnsControls:
 
         rows = self.data["chain"]["rows"] if self.data["chain"] else ()
         line = next((row["lines"][-1][0] for row in rows if row["is_deciding"] and row["lines"]), 0)
-        loop = corefile_editor.find_faulty_line(self.shown.cluster)
+        loop = corefile_editor.find_loop_line(self.shown.cluster)
         draft = self.draft.get("corefile")
         editor = corefile_editor.build_editor(cluster, draft, loop or line, preview)
+        if self._shows_chain():
+            return [replace(editor, style="link", at=("queries", -QUERIES_LINK_WIDTH, 0))]
         # A Corefile that keeps CoreDNS from responding leaves no plugins to draw.
         is_broken = loop or (self._shows_outage() and corefile_editor.is_edited(config_map))
-        if self._shows_chain() or (is_broken and not self.data["scene"]):
-            return [replace(editor, style="link", at=("queries", -QUERIES_LINK_WIDTH, 0))]
+        is_covered = self.data["origin"] and self.data["covers_lookup"]
+        if is_broken and not (self.data["scene"] or self.data["shows_file"] or is_covered):
+            return [replace(editor, style="link", at=CORNER)]
         return [editor]
 
     def _shows_outage(self) -> bool:
@@ -463,11 +470,10 @@ class DnsControls:
         if commands := [*draft["commands"], *storing]:
             fork = rehearse(self.view.cluster, commands).fork
             query["pod"] = _find_successor(fork, query["pod"])
-            draft["skipped"] = corefile_editor.find_faulty_line(fork, is_fatal=False)
             twin = self.view.show_preview(fork, commands, **query, draft=draft)
         else:
             # The resolver takes ndots as an argument, so that the slider needs no new pod.
-            twin = self.view.preview(**query, draft=draft)
+            twin = self.view.preview((), 0, **query, draft=draft)
         cluster = twin.cluster
         cluster.await_answer(start_lookup(cluster, twin.options))
         twin.player.go_to_present()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
+from contextlib import suppress
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, thaw
@@ -14,8 +15,10 @@ from kubelab.explain.records.corefile import (
     list_running_servers,
 )
 from kubelab.explain.records.holds import find_subject
-from kubelab.network.dns.corefile import DEFAULT_COREFILE, NAME
-from kubelab.sim.records.differences import ALL_NODES
+from kubelab.network.dns import config
+from kubelab.network.dns.corefile import DEFAULT_COREFILE, NAME, CorefileError
+from kubelab.network.dns.plugins.hosts import Hosts
+from kubelab.sim.records.differences import ALL_NODES, LOOPING
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls.control import Control
 from kubelab.views.core.controls.manifest_files import ManifestCommand
@@ -24,6 +27,7 @@ from kubelab.views.core.inspection.facts import format_yaml
 
 FILE = "Corefile"
 MAX_LENGTH = 100_000
+SKIPPED = "CoreDNS will skip this entry, because it does not begin with an IP address."
 RESTART = format_kubectl("kube-system", "rollout", "restart", "deployment", "coredns")
 KEPT_METADATA = ("name", "namespace", "labels", "annotations")
 
@@ -51,7 +55,7 @@ def build_editor(
         previews=True,
         fields=list_fields,
         apply=submit,
-        check=lambda text: list_errors(cluster, text),
+        check=lambda text: list_errors(cluster, text) or list_skipped_entries(text),
     )
 
 
@@ -65,10 +69,19 @@ def list_errors(cluster: ClusterLike, text: str) -> list[tuple[int, str]]:
     return [(int(place[1]) if place else 0, f"CoreDNS would not start: {error}")] if error else []
 
 
-def find_faulty_line(cluster: ClusterLike, *, is_fatal: bool = True) -> int:
-    """Return the line of a forwarding loop or, if not `is_fatal`, of a skipped entry, or 0."""
+def list_skipped_entries(text: str) -> list[tuple[int, str]]:
+    """Return the line of each hosts entry that CoreDNS would skip, and a warning."""
+    # A Corefile that imports files only loads in its container.
+    with suppress(CorefileError):
+        hosts = config.load(text).list_plugins(Hosts)
+        return [(entry.line, SKIPPED) for one in hosts for entry in one.skipped]
+    return []
+
+
+def find_loop_line(cluster: ClusterLike) -> int:
+    """Return the line of the Corefile that has led to a forwarding loop, or 0."""
     differences = cluster.world.differences.get(NAME, ALL_NODES)
-    return next((one.line for one in differences if one.line and one.is_failure == is_fatal), 0)
+    return next((one.line for one in differences if one.actual == LOOPING), 0)
 
 
 def is_edited(config_map: Obj) -> bool:

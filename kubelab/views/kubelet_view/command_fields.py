@@ -13,7 +13,6 @@ from kubelab.sim.records.passages import HIDDEN
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls.control import Control
 from kubelab.views.core.controls.dispatch import is_exercise, show_action
-from kubelab.views.core.controls.rehearsal import rehearse
 from kubelab.views.core.drawing.picture import STACK_BELOW
 from kubelab.views.kubelet_view.command_edits import (
     find_field,
@@ -21,7 +20,7 @@ from kubelab.views.kubelet_view.command_edits import (
     parse_field,
     plan_change,
 )
-from kubelab.views.kubelet_view.preview import Draft, choose_pod
+from kubelab.views.kubelet_view.preview import Draft, choose_pod, rehearse_edit
 from kubelab.views.kubelet_view.strip import FIELDS_HEIGHT, measure_fields
 
 if TYPE_CHECKING:
@@ -97,7 +96,7 @@ def _preview(data: dict[str, Any], name: str, view: View, text: str) -> None:
         raise Misuse(f"pod {key} no longer exists; press End, and edit the pod that is shown then")
     edits = {**(draft["edits"] if draft else {}), name: words}
     change = plan_change(store, pod, container, edits)
-    rehearsal = rehearse(cluster, change.commands)
+    rehearsal = rehearse_edit(cluster, key, change.commands)
     draft = Draft(
         pod=key,
         edits=edits,

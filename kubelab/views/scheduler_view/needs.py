@@ -23,7 +23,12 @@ from kubelab.sim.interface.plurals import get_natural_sort_key, join_names
 from kubelab.sim.kernel import Event
 from kubelab.views.core.controls.control import Refused
 from kubelab.views.core.controls.pod_edits import find_workload
-from kubelab.views.core.controls.rehearsal import Rehearsal, rehearse, run_to_end
+from kubelab.views.core.controls.rehearsal import (
+    MAX_REHEARSED_PODS,
+    Rehearsal,
+    rehearse,
+    run_to_end,
+)
 from kubelab.views.scheduler_view.queue import find_obstacle
 from kubelab.views.scheduler_view.replicas import is_active
 from kubelab.views.scheduler_view.rollout import (
@@ -33,8 +38,6 @@ from kubelab.views.scheduler_view.rollout import (
 )
 
 MAX_CLOSEST_NODES = 3
-# The same goes for the rehearsal of a change to an app with more pods.
-MAX_REHEARSED_PODS = 20
 RESOURCES_PLUGIN = "NodeResourcesFit"
 
 

@@ -23,7 +23,8 @@ function addPart(parent, tag, className, textContent = "") {
 }
 
 export class FileEditor {
-  // `check(text)` asks for the errors of YAML, which the caller passes to `showErrors`.
+  // `check(text)` asks for the errors of YAML, or of any text while `isChecked` is set. The caller
+  // passes them to `showErrors`.
   constructor(parent, { check, onSave, onChange }) {
     Object.assign(this, { check, onSave, errors: [], isYaml: false, isLeaving: false });
     this.root = addPart(parent, "div", "ke");
@@ -69,7 +70,8 @@ export class FileEditor {
   // A delay of null only cancels the check that is due.
   checkAfter(delay) {
     clearTimeout(this.timer);
-    if (this.isYaml && delay !== null) this.timer = setTimeout(() => this.check(this.text), delay);
+    if ((this.isYaml || this.isChecked) && delay !== null)
+      this.timer = setTimeout(() => this.check(this.text), delay);
   }
 
   // Each error is a line, or 0, and a message. Returns false if the text has changed meanwhile.

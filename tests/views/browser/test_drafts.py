@@ -10,7 +10,7 @@ from kubelab.node.runtime.filesystem.files import DiskFull
 from kubelab.tools.terminal.files import TerminalFiles
 from tests.support.tiers import mark_others
 from tests.views.browser.bench import Bench
-from tests.views.dns_view.scenes import build_cluster, get_corefile
+from tests.views.dns_view.scenes import add_lines, build_cluster, get_corefile
 
 pytestmark = pytest.mark.browser
 
@@ -344,7 +344,8 @@ def test_a_corefile_stays_a_draft_until_it_is_applied_or_discarded(tab):
     open_corefile(tab.press("Preview")).field.fill("junk")
     assert tab.press("Cancel").stored == [edited] and get_corefile(cluster) == stored
     assert tab.press("Apply").stored == [] and get_corefile(cluster) == edited
-    open_corefile(tab).field.fill(stored)
+    open_corefile(tab).field.fill(add_lines(stored, "hosts {", "db.corp 10.0.0.1", "}"))
+    assert tab.page.locator(".ke-problem").inner_text().startswith("Line 8: CoreDNS will skip")
     assert tab.press("Cancel").stored == [] and open_corefile(tab).text == edited
 
 

@@ -121,6 +121,8 @@ def test_a_skipped_hosts_entry_is_named_with_its_line(entry, reason):
     c = build_cluster()
     text = add_lines(get_corefile(c), "hosts {", entry, "fallthrough", "}")
     _, page = open_page(c, "db.corp")
+    [(line, warning)] = page.ask("check", name="edit-corefile", text=text)["checked"]["errors"]
+    assert line == 8 and "will skip this entry" in warning
     previewed, ending = apply_corefile(page, text)
     assert "skips its entry on line 8" in previewed and reason in previewed
     assert "skips line 8" not in previewed and "skips line 8" in ending

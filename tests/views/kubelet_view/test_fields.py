@@ -165,3 +165,15 @@ def test_the_end_of_a_replaced_pod_is_not_drawn_in_its_successor(built):
     view = page.live.view.run(40)
     assert read_outcome(view) == ("running", [("httpd -f -p 81", "your args", [":81"])])
     assert view.frame["interior"]["has_sandbox"] and view.frame["station"] == "ready"
+
+
+@pytest.mark.sweep
+def test_the_preview_of_a_long_rollout_says_that_it_stops_early(built):
+    template = TEMPLATE | {"spec": {"containers": [{"name": "main", "image": "nginx"}]}}
+    page = open_page(built, make("Deployment", template, replicas=80))
+    page.live.view.change(
+        pod=f"default/{page.live.view.cluster.list('Pod')[0]['metadata']['name']}"
+    )
+    assert page.use("command", "sleep 999") == ""
+    assert page.head["sentence"]["what"] == "Preview: The story is not over yet."
+    assert read_outcome(page.live.view)[1] == [("sleep 999", "your command", [])]

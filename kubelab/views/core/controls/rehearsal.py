@@ -26,6 +26,8 @@ from kubelab.views.core.stepping import budgets, search
 ZONE = "topology.kubernetes.io/zone"
 # The pods of these workloads are meant to end.
 FINITE_KINDS = ("Job", "CronJob")
+# The rollout of an app with more pods than this takes over a second to rehearse.
+MAX_REHEARSED_PODS = 20
 
 
 class Rehearsal(NamedTuple):
@@ -35,9 +37,9 @@ class Rehearsal(NamedTuple):
     start: int
 
     def describe_ending(self) -> Caption:
-        """Return how the story has ended, or say that End would pause before that."""
+        """Return how the story has ended, or say that the fork has paused before that."""
         if not search.has_ended(self.fork):
-            return Caption("The story is not over yet", "After Apply, End would pause here.")
+            return Caption("The story is not over yet", "It is too long to preview to its end.")
         ending = get_story(self.fork, len(self.fork.trace)).list_chapters(self.fork)[-1]
         return Caption(ending.title, ending.why, ending.is_failure)
 
@@ -72,20 +74,23 @@ class Rehearsal(NamedTuple):
         return ""
 
 
-def rehearse(cluster: ClusterLike, commands: Sequence[str]) -> Rehearsal:
-    """Run commands on a fork as a control does, and then End. Raises Refused if one fails."""
+def rehearse(cluster: ClusterLike, commands: Sequence[str], max_events: int = 0) -> Rehearsal:
+    """Run commands on a fork as a control does, and then End. Raises Refused if one fails.
+
+    `max_events` makes End pause earlier than it usually would.
+    """
     fork = cluster.fork()
     inherit_colors(fork, cluster)
     start = len(fork.trace)
     get_journal(fork).run(commands)
-    run_to_end(fork)
+    run_to_end(fork, max_events)
     return Rehearsal(fork, start)
 
 
-def run_to_end(fork: ClusterLike) -> None:
+def run_to_end(fork: ClusterLike, max_events: int = 0) -> None:
     """Advance a fork as far as one click on End would."""
     try:
-        with search.batch(fork), fork.history.enforce(budgets.create_budget(fork)):
+        with search.batch(fork), fork.history.enforce(budgets.create_budget(fork, max_events)):
             search.complete(search.run_story(fork, lambda: search.has_ended(fork)))
     except BudgetSpent:
         time_skip.stop_skipping(fork.history)

@@ -17,9 +17,9 @@ from kubelab.sim.running.budget import Budget
 MAX_EVENTS = 36_000
 
 
-def create_budget(cluster: ClusterLike) -> Budget:
-    """Return the budget of a move that begins now."""
-    end = len(cluster.trace) + MAX_EVENTS
+def create_budget(cluster: ClusterLike, events: int = 0) -> Budget:
+    """Return the budget of a move that begins now, optionally a smaller one than usual."""
+    end = len(cluster.trace) + (events or MAX_EVENTS)
     return Budget(cluster.world.now, lambda: len(cluster.trace) >= end)
 
 

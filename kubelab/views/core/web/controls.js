@@ -184,7 +184,7 @@ export function createControls({ root, parts, send, toggle, sizing }, svg, conne
     if (latest.console?.editor) send({ command: "type", kind: "close_editor" });
     const taskKey = latest.console?.task_key;
     const path = fileName ?? (item ? `${item.kind}/${item.name}.yaml` : "manifest.yaml");
-    const file = { name: spec.name, title: label, path, text: value, taskKey };
+    const file = { name: spec.name, title: label, path, text: value, taskKey, isChecked: true };
     commandLine.output.collapse();
     isPreviewing = Boolean(spec.previews);
     panel.open({ ...file, isObject: Boolean(item), onCancel }, { [spec.text ?? "Apply"]: submit });

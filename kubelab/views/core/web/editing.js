@@ -64,6 +64,7 @@ export function createEditorPanel(root, connection, onResize, launch) {
     box.hidden = false;
     editor.input.dataset.input = "text";
     editor.leave();
+    editor.isChecked = Boolean(file.isChecked);
     if (file.path) editor.edit({ ...file, task: file.taskKey });
     else editor.open(file.text, false);
     onResize();

@@ -7,6 +7,7 @@ from tests.support import campus
 from tests.support.tiers import mark_others
 from tests.views.browser.cast import deployment, pod, service
 from tests.views.browser.test_reading_and_writing import find_out_of_sight, find_overlaps
+from tests.views.dns_view.scenes import build_cluster, get_corefile, store_corefile
 
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 
@@ -110,3 +111,13 @@ def test_a_typed_command_is_previewed_and_applied(stage, screen):
     stage.press("Apply")
     (container,) = cluster.get("deployment/web")["spec"]["template"]["spec"]["containers"]
     assert list(container["command"]) == ["nginx"]
+
+
+@pytest.mark.parametrize("screen", ["cell", "phone"])
+def test_the_editor_is_on_the_picture_while_a_loop_keeps_coredns_down(stage, screen):
+    cluster = build_cluster()
+    store_corefile(cluster, get_corefile(cluster).replace("/etc/resolv.conf", "127.0.0.1"))
+    cluster.dns.resolve("web", pod="client")
+    stage.show(views.dns(cluster), screen)
+    assert stage.root.get_by_role("button", name="Edit the Corefile…").is_visible()
+    assert stage.layout_problems() == []

@@ -24,10 +24,12 @@ from kubelab.learn.grading.assignment import (
     load_assignment,
 )
 from kubelab.learn.grading.gradebook import Gradebook
+from kubelab.learn.grading.renamed_tasks import describe_unanswered, list_unanswered
 from kubelab.learn.grading.results import StudentResult
 from kubelab.learn.grading.roster import ROSTER_NAME, Roster, strip_copy_marks
 from kubelab.learn.grading.shared_work import SharedWork
 from kubelab.learn.grading.students import Student, match_students
+from kubelab.learn.grading.teachers_work import HOW_TO_COUNT
 from kubelab.learn.packs.results.rendering import escape_controls
 from kubelab.sim.host import storage
 from kubelab.sim.interface.plurals import format_count
@@ -152,6 +154,12 @@ def build_parser() -> argparse.ArgumentParser:
     )
     code.add_argument(
         "--replay-only", action="store_true", help="run no student's code (the default)"
+    )
+    parser.add_argument(
+        "--count-own-passes",
+        action="store_true",
+        help="count the passes that were made on your own account, as in a trial; otherwise they "
+        "go to review",
     )
     parser.add_argument(
         "--time-limit",
@@ -390,6 +398,7 @@ def _grade_class(
         arguments.time_limit,
         arguments.memory_limit << 20,
         runs_code=arguments.run_code,
+        counts_own_passes=arguments.count_own_passes,
     )
     possible = reports.format_points(sum(item.points for item in assignment.items))
     width = max(_count_columns(student.name) for student in students)
@@ -404,22 +413,25 @@ def _grade_class(
         padding = " " * (width - _count_columns(result.name))
         _print(f"{result.name}{padding}  {points:>5} of {possible}  {note}".rstrip())
 
-    # A mark that depends on the classmates' work holds back its line, and the lines after it.
+    # A mark that depends on the classmates' work holds back its line, and the lines after it. So
+    # does a task without any answer so far, because the teacher must read about that first.
     waiting: list[int] = []
     with ThreadPoolExecutor(arguments.jobs) as pool:
         try:
             for result in pool.map(partial(grader.grade, classmates=students), students):
-                if waiting or shared_work.list_abandoned(result):
-                    waiting.append(len(results))
-                else:
-                    print_result(result)
+                waiting.append(len(results))
                 results.append(result)
+                if not list_unanswered(assignment.items, results):
+                    while waiting and not shared_work.list_abandoned(results[waiting[0]]):
+                        print_result(results[waiting.pop(0)])
         finally:
             grader.cancel()
     changes = [result.change_ids for result in results]
     shared = shared_work.find_shared_work(assignment.items, students, changes)
     shared = shared_work.add_origins(shared, students, results)
     results = shared_work.flag_abandoned_passes(shared, students, results)
+    if unanswered := describe_unanswered(assignment.items, results):
+        _print(unanswered)
     for row in waiting:
         print_result(results[row])
     return results, shared
@@ -433,7 +445,7 @@ def _describe_own_passes(result: StudentResult, assignment: Assignment) -> str:
     rest = f", without {format_count(others, 'other item')} to review" if others else ""
     return (
         "Needs review: The work passed on the account that is grading, as in a trial or a demo. "
-        f"It earns {reports.format_points(points)}{rest}."
+        f"It earns {reports.format_points(points)}{rest}. {HOW_TO_COUNT}"
     )
 
 

@@ -10,6 +10,7 @@ import sys
 import tempfile
 from collections.abc import Sequence
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 
 from kubelab.api.formats.manifests import decode_text
@@ -32,7 +33,7 @@ from kubelab.learn.grading.notebooks import (
     read_without_running,
 )
 from kubelab.learn.grading.predictions import read_predictions
-from kubelab.learn.grading.renamed_tasks import flag_renamed_tasks
+from kubelab.learn.grading.renamed_tasks import Revisions, flag_renamed_tasks, list_work
 from kubelab.learn.grading.results import (
     Mark,
     Outcome,
@@ -46,6 +47,7 @@ from kubelab.learn.grading.submissions import Files, add_without_replacing, enco
 from kubelab.learn.grading.tasks import AssignedTasks
 from kubelab.learn.grading.teachers_work import LessonNotebooks, flag_own_passes, read_view_passes
 from kubelab.learn.tasks import own_states
+from kubelab.learn.tasks.attempts import Attempt
 from kubelab.learn.workspace.student import SEED_VARIABLE
 from kubelab.sim.host.storage import TASKS_FOLDER
 from kubelab.sim.records.internal_errors import STRICT_VARIABLE
@@ -69,6 +71,7 @@ class Grader:
         seconds: float,
         memory_bytes: int,
         runs_code: bool = False,
+        counts_own_passes: bool = False,
     ) -> None:
         self.runs_code = runs_code
         self.items, self.seconds, self.memory_bytes = items, seconds, memory_bytes
@@ -77,8 +80,9 @@ class Grader:
         self.lesson_folders = lessons.list_lesson_folders(item.location for item in items)
         self.lesson_files = lessons.list_lesson_files(*self.lesson_folders)
         self.tasks = AssignedTasks(items)
+        self.revisions = Revisions(self.tasks)
         self.notebooks = LessonNotebooks(self.lesson_folders)
-        self.own_states = own_states.list_states()
+        self.own_states = set() if counts_own_passes else own_states.list_states()
 
     def grade(self, student: Student, classmates: Sequence[Student]) -> StudentResult:
         """Grade all hand-ins of a student."""
@@ -151,7 +155,16 @@ class Grader:
         notes = list(dict.fromkeys([*notes, *problems]))
         records = {one.files[0]: own[one.files[0]] for one in hand_ins if one.format == "attempts"}
         kept = [task for one in hand_ins if one.is_code for task in list_kept_locations(one, own)]
-        marks += flag_renamed_tasks(records, kept, files, self.tasks)
+        work = list_work(records)
+        assigned = {one: self.tasks.find_item(one) for one in [*(w.item for w in work), *kept]}
+        begun = {item.id for item in assigned.values() if item}
+        # Exercises and incidents have no pack in their IDs.
+        others = [one for one, item in assigned.items() if item is None and "/" in one]
+        all_marks = [*marks, *(mark for _, mark in doubted)]
+        answered = begun | {mark.item for mark in all_marks if _is_answer(mark, notes)}
+        marks += flag_renamed_tasks(list(assigned), files, self.tasks)
+        has_passed = partial(self._has_passed, student, records, work, kept)
+        marks += self.revisions.flag(others, begun, has_passed)
         # A work file from a script may have no code that the grader could run.
         if not self.runs_code and any(one.is_code for one in hand_ins):
             marks = [self._offer_code(mark) for mark in marks]
@@ -175,6 +188,8 @@ class Grader:
             warnings,
             read_predictions({name: path for name, path in own.items() if path not in inner}),
             *shared_work.read_work(own_records, self.tasks),
+            answered=frozenset(answered),
+            other_tasks=tuple(others),
         )
         all_records = shared_work.read_work(records, self.tasks)[1]
         all_records |= read_view_passes(hand_ins, records, self.items)
@@ -185,6 +200,25 @@ class Grader:
         self.is_cancelled = True
         for process in list(self.running):
             _kill_group(process)
+
+    def _has_passed(
+        self,
+        student: Student,
+        records: Files,
+        work: Sequence[Attempt],
+        in_python: Sequence[str],
+        item: GradedItem,
+    ) -> bool:
+        """Check whether a student may have passed a task that is not assigned."""
+        find_item = AssignedTasks([item]).find_item
+        claimed = [one.item for one in work if one.is_unaided_pass]
+        # Code is not run for such a task.
+        if any(map(find_item, [*claimed, *in_python])):
+            return True
+        # The grader also passes right work that was never checked.
+        hand_ins = (HandIn("attempts", (name,), (item,)) for name in records)
+        outcomes = (self._grade_hand_in(student, records, one, []) for one in hand_ins)
+        return any(mark.share or mark.needs_review for one in outcomes for mark in one.marks)
 
     def _may_be_demo(self, hand_in: HandIn) -> bool:
         is_other = hand_in.format == "notebook" and not self.notebooks.is_own(hand_in.files[0])
@@ -283,6 +317,11 @@ class Grader:
                 _kill_group(process)
                 self.running.remove(process)
         return f"its process ended with status {process.returncode}"
+
+
+def _is_answer(mark: Mark, notes: Sequence[str]) -> bool:
+    """Check whether a mark is for an answer to its item, and not for a problem with a file."""
+    return bool(mark.share) or not (mark.is_fallback or mark.reason in notes)
 
 
 def _list_raised(earlier: Sequence[Mark], added: Sequence[Mark]) -> list[str]:

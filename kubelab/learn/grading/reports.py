@@ -11,6 +11,7 @@ from xml.etree import ElementTree
 
 from kubelab.learn.grading.assignment import Assignment, GradedItem
 from kubelab.learn.grading.predictions import MissedQuestion, list_missed
+from kubelab.learn.grading.renamed_tasks import describe_unanswered
 from kubelab.learn.grading.results import NEEDS_REVIEW, Mark, StudentResult, group_by_reason
 from kubelab.learn.grading.shared_work import EXPLANATION, SharedWork
 from kubelab.learn.packs.results.rendering import escape_controls, escape_csv_cell
@@ -126,6 +127,7 @@ def format_overview(
     flags = _format_flags(results, has_other_release=False)
     old_flags = _format_flags(results, has_other_release=True)
     old_heading = f"<h2>Needs your review: work from another release</h2><p>{OTHER_RELEASES}</p>"
+    unanswered = describe_unanswered(items, results)
     possible = sum(item.points for item in items)
     order = sorted(range(len(items)), key=lambda i: sum(one.marks[i].share for one in results))
     problems = [
@@ -138,6 +140,7 @@ def format_overview(
         '<!doctype html><html lang="en"><meta charset="utf-8">',
         '<meta name="viewport" content="width=device-width">',
         f"<title>Results: {title}</title><style>{STYLE}</style><h1>Results: {title}</h1>",
+        f"<p><b>{_escape(unanswered)}</b></p>" if unanswered else "",
         f"<p>{format_count(len(graded), 'student')} earned an average of {format_points(average)} "
         f"out of {format_points(possible)} points."
         + (f" This leaves out {waiting} whose work needs your review." if flags + old_flags else "")

@@ -72,6 +72,9 @@ class StudentResult(NamedTuple):
     task_records: Mapping[str, Sequence[TaskRecord]] = {}
     # What each item would earn, if it is flagged only because its pass is the grading account's.
     own_shares: Mapping[str, float] = {}
+    # The assigned items for which there is any answer, and the other tasks that have work.
+    answered: frozenset[str] = frozenset()
+    other_tasks: tuple[str, ...] = ()
 
     @property
     def needs_review(self) -> bool:

@@ -80,6 +80,22 @@ def fails_only_added_checks(stage: Stage, copies: Sequence[str]) -> bool:
     return False
 
 
+def is_revision(item: Item, other: Item) -> bool:
+    """Check whether two tasks have the same setup or checks, so that one may replace the other."""
+    own, others = (list(map(_strip_wording, one.checks)) for one in (item, other))
+    fewer, more = sorted((own, others), key=len)
+    if fewer and all(check in more for check in fewer):
+        return True
+    if _has_other_setup(other, item):
+        return False
+    start = item.start
+    if start.apply or start.script.steps or item.broken.steps or item.files:
+        return True
+    # Many unrelated tasks begin with an empty cluster.
+    subjects = [check.look.what for check in others]
+    return item.title == other.title or any(check.look.what in subjects for check in own)
+
+
 def _is_pack_item(path: Path) -> bool:
     return bool(PACK_ITEM.search(decode_text(path.read_bytes())))
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path, PurePosixPath
 from urllib.parse import unquote
@@ -14,6 +15,7 @@ from kubelab.learn.grading.roster import fold_name
 from kubelab.learn.packs import course, packs
 from kubelab.learn.packs.items import Pack
 from kubelab.learn.packs.loading import archives
+from kubelab.learn.packs.loading.source import PackError
 
 EXTENSION = re.compile(r"\.(?:ya?ml|zip|tgz|tar\.gz|git)$")
 
@@ -71,9 +73,24 @@ class AssignedTasks:
         if packs.is_reserved(folder) or _is_in_course(folder, name):
             return True
         # A progress file also has the work of earlier weeks.
+        return self._find_beside(folder, name) is not None
+
+    def _find_beside(self, folder: str, name: str) -> Path | None:
         parents = [Path(item.location).parent.parent for item in self.items.values()]
         paths = (parent / folder / f"{name}.yaml" for parent in (*parents, Path()))
-        return any(map(os.path.isfile, paths))
+        return next(filter(os.path.isfile, paths), None)
+
+    def find_file(self, location: str) -> Path | None:
+        """Return the teacher's or kubelab's file for any task, whether or not it is assigned."""
+        if match := self.resolve_location(location):
+            return match[0].files.get(match[1])
+        pack, _, name = location.rpartition("/")
+        folder = PurePosixPath(pack).name
+        if packs.is_reserved(folder) or _is_in_course(folder, name):
+            # A student's location is never opened, because it could be any path or URL.
+            with suppress(packs.NotFoundError, PackError):
+                return packs.load_pack(folder).files.get(name)
+        return self._find_beside(folder, name)
 
     def may_be_pack(self, location: str) -> bool:
         """Check whether a student's path or URL may refer to a whole pack of these tasks."""

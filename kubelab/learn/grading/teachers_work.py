@@ -30,6 +30,7 @@ from kubelab.learn.packs.results import ancestry
 from kubelab.learn.tasks import attempts
 
 OWN_PASS = "This pass was made on the account that is grading, as in a trial or a demo."
+HOW_TO_COUNT = "To count it, grade with --count-own-passes."
 
 
 def flag_own_passes(
@@ -47,7 +48,7 @@ def flag_own_passes(
         states = _list_earning_states(records.get(mark.item, ()), mark.item in replayed)
         if mark.share and states and states <= own_states:
             shares[mark.item] = mark.share
-            reason = f"{OWN_PASS} The work earns {mark.share:.0%}."
+            reason = f"{OWN_PASS} The work earns {mark.share:.0%}. {HOW_TO_COUNT}"
             mark = Mark(mark.item, 0, reason, NEEDS_REVIEW, needs_review=True)
         marks.append(mark)
     # Two students who have received the same pass have not worked together.

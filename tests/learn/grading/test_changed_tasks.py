@@ -8,7 +8,8 @@ from kubelab import learn
 from kubelab.learn.grading.task_copies import ADDED_CHECK, CHANGED_SETUP
 from kubelab.learn.grading.widgets import REPLAY_FAILS
 from kubelab.learn.lessons.handout import remove_solutions
-from kubelab.learn.packs import course
+from kubelab.learn.packs import course, packs
+from tests.learn.grading.hand_ins import TASK as SETTING
 from tests.learn.grading.hand_ins import grade, make_notebook, write_files
 from tests.learn.tasks.classroom import open_buttons
 from tests.support.page import Page
@@ -244,6 +245,76 @@ def test_a_failing_answer_of_any_format_needs_review_after_a_change_to_the_setup
     changes = {"week/color.yaml": TASK.replace("nodes: 1", f"nodes: {nodes}")}
     result = grade_with(changes, "week/color", files)
     assert result[0] == points and (CHANGED_SETUP in result[1]) == (nodes == 2)
+
+
+REVISIONS = {
+    "identical": TASK,
+    "title": TASK.replace("title: ", "title: New "),
+    "checks": TASK.replace("title: ", "title: New ").replace("blue", "navy"),
+    "setup": TASK.replace("title: ", "title: New ").replace("nodes: 1", "nodes: 2") + ADDED,
+}
+
+
+@pytest.mark.parametrize("id", ["week/color-v2", "week4/paint"])
+@pytest.mark.parametrize("revision", REVISIONS)
+def test_a_pass_of_a_task_that_was_copied_and_revised_goes_to_review(capsys, id, revision):
+    files = work_on(PACK, "week/color", SOLVE, "check")
+    del files["week/fonts.conf"]
+    copies = {name.replace("week", "week4"): PACK[name] for name in list(PACK)[1:]}
+    points, comments = grade_with(copies | {f"{id}.yaml": REVISIONS[revision]}, id, files)
+    assert points == "" and "passes week/color, which has the same setup or checks" in comments
+    notice = f"No work on {id} was found in any hand-in. Outside the assignment, there is work on "
+    notice += "week/color (1 student)."
+    assert capsys.readouterr().out.startswith(notice)
+    assert notice in Path("out/overview.html").read_text()
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "points"),
+    [
+        ([SOLVE], [], ""),
+        ([SOLVE, "check"], ["kubectl get pods", "check"], ""),
+        ([SOLVE.replace("blue", "pink"), "check"], [], "0"),
+        (["solution", "solution", SOLVE, "check"], [], "0"),
+        ([SOLVE, "check"], [SOLVE.replace("blue", "pink")], "0"),
+        ([SOLVE, "check"], [SOLVE], "1"),
+    ],
+    ids=["unchecked", "looked", "wrong", "aided", "wrong on the copy", "right on the copy"],
+)
+def test_only_a_pass_of_the_original_without_work_on_the_copy_needs_review(old, new, points):
+    pack = PACK | {"week/v2.yaml": TASK}
+    work_on(pack, "week/color", *old)
+    record = work_on(pack, "week/v2", *new)["kubelab-progress.json"]
+    assert grade_with({}, "week/v2", {"kubelab-progress.json": record})[0] == points
+
+
+@pytest.mark.parametrize(("name", "points"), [("shop", ""), ("other", "0")])
+def test_an_empty_cluster_alone_does_not_make_a_task_a_revision(name, points):
+    solve = "kubectl create configmap shop --from-literal=color=plum"
+    files = work_on({"week/setting.yaml": SETTING}, "week/setting", solve, "check")
+    revised = SETTING.replace("title: ", "title: New ").replace("says: $color", "says: x")
+    assert grade_with({"week/b.yaml": revised.replace("shop", name)}, "week/b", files)[0] == points
+
+
+def test_a_teachers_copy_of_one_of_kubelabs_tasks_goes_to_review():
+    path = packs.load_pack("cka").files["node-port"]
+    steps = packs.load_item(packs.load_pack("cka"), "node-port").solution.steps
+    files = work_on({}, "cka/node-port", *(step.shown for step in steps), "check")
+    points, comments = grade_with({"mine/nightly.yaml": path.read_text()}, "mine/nightly", files)
+    assert points == "" and "passes cka/node-port" in comments
+
+
+def test_one_answer_in_the_class_removes_the_notice(capsys):
+    pack = PACK | {"week/tidy.yaml": TIDY}
+    files = {
+        "ada/kubelab-progress.json": work_on(pack, "week/color", SOLVE)["kubelab-progress.json"]
+    }
+    files["bob/kubelab-progress.json"] = work_on(pack, "week/tidy", f"{DELETE} --all")[
+        "kubelab-progress.json"
+    ]
+    grade(Path.cwd(), "week/tidy", files)
+    lines = capsys.readouterr().out.splitlines()
+    assert [line.split()[:2] for line in lines[:2]] == [["ada", "0"], ["bob", "1"]]
 
 
 @pytest.mark.parametrize("assignment", ["week/tidy", "exam"])

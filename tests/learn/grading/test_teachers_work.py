@@ -93,7 +93,10 @@ def test_a_teachers_own_test_shows_its_total(tmp_path, capsys):
     assert own_states.list_states() and own_states.FILE.encode() not in data
     grade(tmp_path, ID, {"me.zip": data})
     line = capsys.readouterr().out.splitlines()[0]
-    assert line.startswith("me      ? of 1  Needs review") and line.endswith("It earns 1.")
+    assert line.startswith("me      ? of 1  Needs review")
+    assert line.endswith("It earns 1. To count it, grade with --count-own-passes.")
+    assert "--count-own-passes" in (tmp_path / "out/overview.html").read_text()
+    assert grade(tmp_path, ID, {}, "--count-own-passes")["me"]["points"] == "1"
 
 
 def test_a_failure_on_the_teachers_account_stays_a_zero(tmp_path):

@@ -1,7 +1,7 @@
 """Practice packs in a notebook: a task with a cluster, buttons and a terminal.
 
     p = practice("cka/refused")       show the task, with Check, Hint and Next buttons
-    c = p.cluster                     get its cluster, which works with every view
+    c = p.cluster                     get its cluster, to look at it in any view
     p.watch()                         show the timeline when you are done
 
 The packs and checks are the same as for `kubelab practice` in a terminal, where you use the real
@@ -222,7 +222,7 @@ class Practice(Renderable):
     def plain(self) -> str:
         """Return the task and instructions for continuing."""
         task = self.sitting.task().plain()
-        return f"{task}\nWork on `.cluster`, then call `.check()`, `.hint()` or `.next()`."
+        return f"{task}\nRun this cell in a notebook to get the terminal and the Check button."
 
     def _repr_mimebundle_(self, **_: Any) -> dict[str, Any]:
         data: dict[str, Any] = {"text/plain": self.plain(), "text/html": self.html()}

@@ -51,6 +51,7 @@ if TYPE_CHECKING:
     from kubelab.learn.exercises.session import check, hint, predict, recall
     from kubelab.learn.exercises.statements import card
     from kubelab.learn.predictions.experiments import experiment
+    from kubelab.learn.saved_work.erasing import erase_attempts
     from kubelab.learn.saved_work.work import restore_work, save_work
     from kubelab.learn.tasks.challenge_widget import challenge
     from kubelab.learn.tasks.practice_widget import practice
@@ -64,6 +65,7 @@ __all__ = [
     "challenge",
     "check",
     "copy_course",
+    "erase_attempts",
     "experiment",
     "hint",
     "incident",
@@ -87,6 +89,7 @@ export_lazily(
         "challenge": "tasks.challenge_widget",
         "check": "exercises.session",
         "copy_course": "workspace.course_copy",
+        "erase_attempts": "saved_work.erasing",
         "experiment": "predictions.experiments",
         "hint": "exercises.session",
         "incident": "exercises.lab",

@@ -90,6 +90,8 @@ def build_widget_bundle(
             return
         try:
             chosen.on_command(content)
+        except KeyboardInterrupt:
+            chosen.alert = "The command was interrupted."
         except Exception as error:
             # A traceback in a message handler would not appear in the notebook.
             chosen.alert = f"That did not work: {error}"

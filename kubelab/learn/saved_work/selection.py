@@ -80,22 +80,29 @@ class Selection:
         self.unpacked = {
             name: data
             for name, data in finder.unpacked.items()
+            if not private_files.is_key_data(name, data)
             if not any(name.startswith(f"{one}-answers/") for one in chosen)
         }
         return chosen
 
-    def summarize(self, taken: Iterable[str]) -> dict[str, str]:
-        """Return `omitted` with one entry for each folder of which nothing is taken."""
-        used = {folder for name in taken for folder in _list_folders(name)}
-        summary = {}
-        for name, reason in sorted(self.omitted.items()):
-            unused = [one for one in _list_folders(name) if one not in used]
-            if unused and reason == UNRELATED:
-                summary[unused[0]] = reason
-            else:
-                is_private = private_files.has_key_name(name) or private_files.is_suspect(name)
-                summary[name] = CREDENTIAL if is_private and name[-1] != "/" else reason
-        return summary
+
+def may_hold_credentials(name: str, reason: str) -> bool:
+    """Check whether an omitted file is private, even if it has stayed behind for another reason."""
+    has_private_name = private_files.has_key_name(name) or private_files.is_suspect(name)
+    return reason == CREDENTIAL or (has_private_name and name[-1] != "/")
+
+
+def summarize_omitted(omitted: Mapping[str, str], taken: Iterable[str]) -> dict[str, str]:
+    """Return the reasons, with one entry for each folder of which nothing is taken."""
+    used = {folder for name in taken for folder in _list_folders(name)}
+    summary = {}
+    for name, reason in sorted(omitted.items()):
+        unused = [one for one in _list_folders(name) if one not in used]
+        if unused and reason == UNRELATED:
+            summary[unused[0]] = reason
+        else:
+            summary[name] = CREDENTIAL if may_hold_credentials(name, reason) else reason
+    return summary
 
 
 def _list_folders(name: str) -> list[str]:

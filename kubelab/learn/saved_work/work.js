@@ -209,7 +209,10 @@ export function render({
     if (!isPage) await saveDocuments(jupyterModel);
     const reply = await request({ do: "unrestored", added: [...added.keys()] }).catch(() => ({}));
     drawOmitted(reply.omitted);
-    unrestored.replaceChildren(...(reply.unrestored ?? []).map(renderUnrestored));
+    unrestored.replaceChildren(
+      reply.included ? element("p", { class: "klq-alert klq-text" }, reply.included) : "",
+      ...(reply.unrestored ?? []).map(renderUnrestored),
+    );
   };
   const askForName = () => {
     handIn.hidden = false;

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import json
 import os
 import shlex
 import sys
@@ -19,6 +20,7 @@ from kubelab.learn.packs.results.progress_entries import Entries
 from kubelab.learn.packs.results.rendering import Renderable, escape_controls, is_static, pluralize
 from kubelab.learn.predictions import page
 from kubelab.learn.saved_work import grader_limits, work_file
+from kubelab.learn.saved_work.contents import Contents, inspect_work
 from kubelab.learn.saved_work.selection import Scope
 from kubelab.learn.saved_work.work_file import Work
 from kubelab.learn.tasks import practice_widget, unrestored
@@ -114,7 +116,8 @@ def save_work(
     Notebooks are included as they were last saved.
 
     Mounted drives and credentials stay behind in any folder. The report names whatever stays
-    behind, so that you can add it. Unrestored work is saved separately from yours.
+    behind, so that you can add it. A file that a task's command has read is part of the work, and
+    the report names it if it may hold credentials. Unrestored work is saved separately from yours.
 
     Virtual environments, other work files, symbolic links and tasks' untouched starting files are
     never saved. Neither are hidden files, except for `.dockerignore`, `.gitignore` and
@@ -152,7 +155,8 @@ def save_work(
         work = work_file.collect_work(course.find_work_folder(), added=_parse_added(add))
         data = work_file.format_work(work)
         lines = [*list_grader_warnings(work, data), f"Saved {summarize(work)} to {target}."]
-        lines += _describe_omitted(work)
+        contents = inspect_work(work, course.find_work_folder())
+        lines += [*_describe_credentials(contents), *_describe_omitted(contents.omitted)]
         lines += _warn_of_unrestored(work_file.list_unrestored(work))
         # The existing file may be an upload that the student has not restored yet.
         _KNOWN_FILES.add(_digest(data))
@@ -224,11 +228,28 @@ def _parse_added(paths: object) -> list[str]:
     return names
 
 
-def _describe_omitted(work: Work) -> list[str]:
+def _describe_credentials(contents: Contents) -> list[str]:
+    """Name the included files that may hold credentials, and say how to take them out."""
+    names = [
+        f"{name} (in your work on {join_names(items)})" if items else name
+        for name, items in contents.credentials.items()
+    ]
+    if not names:
+        return []
+    advice = "To take a real one out, move it out of this folder and its subfolders."
+    if items := [item for items in contents.credentials.values() for item in items]:
+        advice += (
+            " Then clear the task's output, save the notebook, shut down any other kernel, run "
+            f"learn.erase_attempts({json.dumps(items[0])}), and solve it again with made-up values."
+        )
+    return [f"Included (may hold credentials): {join_names(names, len(names))}.", advice]
+
+
+def _describe_omitted(omitted: Mapping[str, str]) -> list[str]:
     """Name what has stayed behind on purpose, with one sentence for each reason."""
     lines = []
-    for reason in sorted(set(work.omitted.values())):
-        names = [name for name, one in work.omitted.items() if one == reason]
+    for reason in sorted(set(omitted.values())):
+        names = [name for name, one in omitted.items() if one == reason]
         lines.append(f"Not included ({reason}): {join_names(names, MAX_LISTED_FILES)}.")
     return [*lines, 'To add any of these, pass add=["NAME"].'] if lines else []
 
@@ -495,9 +516,13 @@ class WorkConnection:
                 else:
                     # Unlike a notebook's work, this opens in no task after it has been taken home.
                     warnings += _warn_of_unrestored(work_file.list_inner_works(work))
-                reply["omitted"] = list(work.omitted.items())
-                if work.omitted:
-                    warnings.append(f"Not included: {join_names(work.omitted)}. {HOW_TO_ADD}")
+                # The browser's copy is saved after every change, and shows no report.
+                if not request.get("isCopy"):
+                    contents = inspect_work(work, folder)
+                    warnings += _describe_credentials(contents)
+                    reply["omitted"] = list(contents.omitted.items())
+                    if omitted := contents.omitted:
+                        warnings.append(f"Not included: {join_names(omitted)}. {HOW_TO_ADD}")
                 report = _report(work, *warnings, f"Downloaded {summarize(work)} as {name}.")
             elif action == "upload":
                 if not request.get("offset"):
@@ -510,7 +535,9 @@ class WorkConnection:
                 work = self._collect(request)
                 works = work_file.list_unrestored(work)
                 reply["unrestored"] = list(describe_unrestored(works).items())
-                reply["omitted"] = list(work.omitted.items())
+                contents = inspect_work(work, course.find_work_folder())
+                reply["included"] = escape_controls("\n".join(_describe_credentials(contents)))
+                reply["omitted"] = list(contents.omitted.items())
             elif action == "answers":
                 report = _restore_answers(str(request.get("progress")))
             else:

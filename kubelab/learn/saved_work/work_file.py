@@ -21,6 +21,7 @@ from functools import lru_cache
 from pathlib import Path
 from typing import NamedTuple
 
+from kubelab.api.credentials import private_files
 from kubelab.api.formats.manifests import decode_text
 from kubelab.api.links import DownloadError
 from kubelab.learn.packs import course
@@ -29,7 +30,7 @@ from kubelab.learn.packs.results import progress, sides
 from kubelab.learn.packs.results.progress_entries import Entries
 from kubelab.learn.saved_work import inner_folders
 from kubelab.learn.saved_work.belonging import COMPONENTS_FOLDER, is_work_folder
-from kubelab.learn.saved_work.selection import UNRELATED, Scope, Selection
+from kubelab.learn.saved_work.selection import CREDENTIAL, UNRELATED, Scope, Selection
 from kubelab.learn.tasks import marker, saved_notebooks, transfer, unrestored
 from kubelab.learn.tasks.attempts import MIME_TYPE
 from kubelab.learn.tasks.disk import INVALID_NAME
@@ -76,7 +77,7 @@ class Work:
     unrestored: Works = field(default_factory=list)
     # The files that hold the progress of other course folders or work files inside this one.
     inner_progress: list[str] = field(default_factory=list)
-    # The reason for each file or `folder/` that stays behind on purpose, and that can be added.
+    # The reason for each file or `folder/` that was not chosen. A task's record may have a copy.
     omitted: dict[str, str] = field(default_factory=dict)
 
 
@@ -151,11 +152,17 @@ def _select_files(
     """Return the files and the tasks to save, and record in `work` what stays behind."""
     unreadable: dict[str, str] = {}
     files, tasks = _list_edited_files(selection, unreadable)
-    # A task's keys and passwords are simulated, so its folder is taken whole.
+    # A task's folder is taken whole, except for the keys that the task itself does not read.
+    own = {f"{task.name}/{marker.FILES}/{name}" for task in tasks for name in task.disk.files}
     in_tasks = tuple(f"{task.name}/" for task in tasks)
     others = {name: path for name, path in files.items() if not name.startswith(in_tasks)}
     chosen = selection.choose(others, work.entries)
-    files = {name: path for name, path in files.items() if name in chosen or name not in others}
+    for name in sorted(files.keys() - others.keys()):
+        if name in own or name in selection.added or not private_files.is_key(name, files[name]):
+            chosen.add(name)
+        else:
+            selection.omitted[name] = CREDENTIAL
+    files = {name: path for name, path in files.items() if name in chosen}
     work.files |= selection.unpacked
     _check_count(len(files) + len(work.files) + len(tasks), selection.folder)
     for name, reason in unreadable.items():
@@ -164,7 +171,7 @@ def _select_files(
             work.left_out[name] = reason
         else:
             selection.omitted[name] = UNRELATED
-    work.omitted = selection.summarize([*files, *in_tasks])
+    work.omitted = selection.omitted
     return files, tasks
 
 

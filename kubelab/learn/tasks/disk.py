@@ -2,6 +2,9 @@
 
 No symbolic link is followed, and no file is replaced or deleted until its text has a copy.
 
+A private key that another program has put there is neither read nor replaced, so that it reaches
+no record. One that the task has written is known by the marker's digests.
+
 ## Limits
 
 These apply to each task and seed:
@@ -24,11 +27,13 @@ import errno
 import os
 import stat
 import sys
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
 
+from kubelab.api.credentials import private_files
+from kubelab.api.formats.manifests import decode_file
 from kubelab.learn.packs.loading import paths
 from kubelab.learn.packs.results import ancestry
 from kubelab.learn.tasks.marker import (
@@ -52,6 +57,7 @@ MAX_FILES, MAX_BYTES = 500, 5_000_000
 TOO_LARGE = f"it is larger than {MAX_FILE_BYTES // 10**6} MB"
 FOLDER_FULL = f"a task's folder is limited to {MAX_FILES} files and {MAX_BYTES // 10**6} MB"
 INVALID_NAME = "its name is not valid on every system"
+FOREIGN_KEY = "it holds a private key or a login, and you will hand in what a task reads"
 
 
 class RefusedError(OSError):
@@ -94,9 +100,9 @@ def digest_edits(deleted: Iterable[str], edited: Mapping[str, bytes]) -> str:
 
 
 @contextmanager
-def open_folder(base: Path, name: str) -> Iterator[DiskFolder]:
+def open_folder(base: Path, name: str, starting: Collection[str] = ()) -> Iterator[DiskFolder]:
     """Create, lock and read a task folder. One that cannot be written is still read."""
-    folder = DiskFolder(base, name)
+    folder = DiskFolder(base, name, starting)
     with ExitStack() as stack:
         try:
             marker = folder.locate(TASK_MARKER)
@@ -112,21 +118,23 @@ def open_folder(base: Path, name: str) -> Iterator[DiskFolder]:
 
 
 class DiskFolder:
-    """A task folder while it is open.
+    """A task folder while it is open. `starting` has the texts that the task hands out.
 
     Attributes:
         files: The contents of the student's files.
         unread: The reason for each file that is on disk, but not in `files`.
+        foreign_keys: The contents of those among them that are keys from outside the task.
         problem: Why nothing can be written, if that is so.
         is_new: Whether the folder had no usable marker, for example because it was deleted.
         has_new_state: Whether the files have changed since the marker that was read.
     """
 
-    def __init__(self, base: Path, name: str) -> None:
-        self.base, self.name = base, name
+    def __init__(self, base: Path, name: str, starting: Collection[str] = ()) -> None:
+        self.base, self.name, self._starting = base, name, starting
         self.marker = Marker()
         self.files: dict[str, bytes] = {}
         self.unread: dict[str, str] = {}
+        self.foreign_keys: dict[str, bytes] = {}
         self.problem = ""
         self.is_new = True
         self.has_new_state = False
@@ -150,6 +158,7 @@ class DiskFolder:
         except OSError as error:
             self.problem = self.problem or str(error.strerror)
         self._read_files()
+        self._set_keys_aside()
         for name in sorted({*self.files, *self.marker.current}):
             self._record_change(name)
         # The grader would mark a file that has no marker, so the marker is written first.
@@ -195,6 +204,31 @@ class DiskFolder:
                     self.problem = self.problem or str(error.strerror)
                 else:
                     self.unread[name] = str(error.strerror)
+
+    def _set_keys_aside(self) -> None:
+        marker = self.marker
+        known = {*marker.starting.values(), *marker.current.values()}
+        known.update(version.digest for version in marker.versions)
+        keys = {
+            name: data
+            for name, data in self.files.items()
+            if compute_digest(data) not in known and private_files.is_key_data(name, data)
+        }
+        for name in keys:
+            del self.files[name]
+        for name, data in keys.items():
+            if self.is_foreign_key(name, data):
+                self.foreign_keys[name], self.unread[name] = data, FOREIGN_KEY
+            else:
+                self.files[name] = data
+
+    def is_foreign_key(self, name: str, data: bytes) -> bool:
+        """Check for a key that the task does not have yet. An edited kubeconfig has none."""
+        if not private_files.is_key_data(name, data):
+            return False
+        versions = [self.read_version(one) for one in self.marker.versions if one.name == name]
+        texts = map(decode_file, filter(None, [*self.files.values(), *versions]))
+        return private_files.has_new_secret(decode_file(data), [*self._starting, *texts])
 
     def _record_change(self, name: str) -> None:
         data, marker = self.files.get(name), self.marker
@@ -260,6 +294,13 @@ class DiskFolder:
 
     def write(self, name: str, data: bytes | None) -> None:
         """Replace a file, or delete it if `data` is None. Raises OSError."""
+        if data is not None and name in self.foreign_keys:
+            if data != self.foreign_keys[name]:
+                raise RefusedError("a key from outside the task has its name")
+            # The task has written this key before, but the marker has been lost.
+            self.files[name] = self.foreign_keys.pop(name)
+            del self.unread[name]
+            self._record_change(name)
         earlier = self.files.get(name)
         if data == earlier:
             return
@@ -320,6 +361,14 @@ class DiskFolder:
             version = replace(version, time=time or _get_time(path))
         marker.versions = [*(one for one in marker.versions if one is not known), version]
         return version
+
+    def erase_versions(self) -> None:
+        """Delete every version but the current texts. Raises OSError."""
+        if self.problem:
+            raise RefusedError(self.problem)
+        for version in self.marker.list_earlier():
+            self.locate_afresh(version.path).unlink(missing_ok=True)
+            self.marker.versions.remove(version)
 
     def read_version(self, version: Version) -> bytes | None:
         """Return the contents of a copy, or None if it cannot be read."""

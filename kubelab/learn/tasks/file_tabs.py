@@ -9,7 +9,8 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Mapping
 
-from kubelab.learn.tasks.disk import MAX_FILE_BYTES
+from kubelab.api.credentials.private_files import MAKE_THROWAWAY
+from kubelab.learn.tasks.disk import FOREIGN_KEY, MAX_FILE_BYTES
 from kubelab.learn.tasks.session import TaskSession
 
 MAX_TAB_LENGTH = 100_000
@@ -37,6 +38,8 @@ def save_tab(session: TaskSession, request: Mapping[str, object]) -> dict[str, o
     error, notice = _find_name_problem(name, files), ""
     if len(text.encode("utf-8", "replace")) > MAX_FILE_BYTES:
         error = f"the file is larger than the limit of {MAX_FILE_BYTES:,} bytes"
+    elif not error and session.folder.is_foreign_key(name, text):
+        error = f"{FOREIGN_KEY}. {MAKE_THROWAWAY}"
     if not error and not (request.get("is_new") and name in files):
         known = [_normalize(str(request.get(key, text))) for key in ("text", "base", "sent")]
         if _normalize(files.get(name, text)) not in known:

@@ -15,19 +15,21 @@ from collections.abc import Callable, Container, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
+from kubelab.api.credentials.private_files import MAKE_THROWAWAY
 from kubelab.api.formats.manifests import decode_file
 from kubelab.learn.packs import course
 from kubelab.learn.packs.results import ancestry, sides
 from kubelab.learn.packs.results.progress import ProgressStore, get_progress_store
 from kubelab.learn.packs.results.rendering import is_static
 from kubelab.learn.tasks import snapshots
-from kubelab.learn.tasks.disk import DiskFolder, RefusedError, open_folder
+from kubelab.learn.tasks.disk import FOREIGN_KEY, DiskFolder, RefusedError, open_folder
 from kubelab.learn.tasks.marker import FILES, Version, choose_versions, compute_digest
 from kubelab.sim.host.storage import TASKS_FOLDER, forget_if_deleted
 
 MAX_LISTED = 3
 NOT_SAVED = "Not saved to disk: {names} ({reason}). The task keeps this change only in memory."
 NOT_READ = "The task cannot read {names} in its folder ({reason})."
+KEY_NOT_READ = f"The task does not read {{names}}, because {FOREIGN_KEY}. {MAKE_THROWAWAY}"
 SET_ASIDE = "Your earlier work has another text for {names}, which is kept as an earlier version."
 
 
@@ -70,7 +72,7 @@ class TaskFolder:
         self._base = find_base() if on_disk and not is_static() else None
         self._name = f"{TASKS_FOLDER}/{choose_folder_name(task, seed)}"
         # The folder as it was last opened.
-        self._disk = DiskFolder(Path(), self._name)
+        self._disk = DiskFolder(Path(), self._name, self.starting.values())
         self._disk.problem = "this task has no folder"
         # What was on disk the last time, with the starting files that could not be written.
         self._stored: dict[str, str] = {}
@@ -95,6 +97,16 @@ class TaskFolder:
     def unsaved(self) -> list[str]:
         """The files whose latest change is only in memory."""
         return list(self._unsaved)
+
+    @property
+    def foreign_keys(self) -> list[str]:
+        """The keys from outside the task that were in the folder when it was last read."""
+        return list(self._disk.foreign_keys)
+
+    def is_foreign_key(self, name: str, text: str) -> bool:
+        """Check whether a text would be one of those."""
+        with self._open() as disk:
+            return disk.is_foreign_key(name, text.encode("utf-8", "replace"))
 
     def read(self) -> dict[str, str]:
         """Return the current text of every file."""
@@ -235,7 +247,7 @@ class TaskFolder:
             yield self._disk
             return
         self._base = self._follow_rename(self._base)
-        with open_folder(self._base, self._name) as disk:
+        with open_folder(self._base, self._name, self.starting.values()) as disk:
             snapshots.catch_up(disk, self._list_lost_states() if disk.is_new else offered)
             self._catch_up(disk)
             yield disk
@@ -268,7 +280,7 @@ class TaskFolder:
         self._stored |= {name: decode_file(data) for name, data in disk.files.items()}
         for name, reason in disk.unread.items():
             if last.unread.get(name) != reason:
-                self.notify(NOT_READ, name, reason)
+                self.notify(KEY_NOT_READ if name in disk.foreign_keys else NOT_READ, name, reason)
         for name, text in before.items():
             is_gone = text not in (self._stored.get(name), self.starting.get(name))
             has_copy = name in last.marker.current and not (last.problem or disk.is_new)

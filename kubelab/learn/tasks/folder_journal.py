@@ -13,7 +13,9 @@ from contextlib import contextmanager
 from posixpath import basename
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.learn.tasks.folder import NOT_SAVED, TaskFolder
+from kubelab.learn.tasks.disk import FOREIGN_KEY
+from kubelab.learn.tasks.folder import KEY_NOT_READ, NOT_SAVED, TaskFolder
+from kubelab.sim.running.interrupts import SignalShield
 from kubelab.tools.terminal.computer import HOME
 from kubelab.tools.terminal.session import TerminalSession
 from kubelab.views.core.controls.journal import TASK_FILES, Entry, Journal, RestoreView
@@ -43,7 +45,7 @@ class FolderJournal(Journal):
 
     def __init__(self, cluster: ClusterLike, terminal: TerminalSession) -> None:
         super().__init__(cluster)
-        self.terminal = terminal
+        self.terminal, self.is_handed_in = terminal, True
         self.folder: TaskFolder | None = None
         self.files: dict[str, str] = {}
         self.on_write: Callable[[], object] = lambda: None
@@ -61,13 +63,21 @@ class FolderJournal(Journal):
         self.forget_rewound()
         if self.folder is None:
             return
-        self.files = self.folder.read()
+        # An interrupt must not come between a change to the terminal and its entry.
+        with SignalShield():
+            self._load_changes(self.folder, command)
+
+    def _load_changes(self, folder: TaskFolder, command: str) -> None:
+        self.files = folder.read()
+        for name in folder.foreign_keys:
+            if name not in self.files and basename(name) in command:
+                folder.notify(KEY_NOT_READ, name, FOREIGN_KEY)
         new_names = self.files.keys() - self._names
-        self._names.update(self.files, self.folder.starting)
+        self._names.update(self.files, folder.starting)
         own = {name: text for name, text in self.read_files().items() if name in self._names}
         changes = find_changes(own, self.files)
         for name, text in list(changes.items()):
-            if text is None or "\0" not in text or name in self.folder.unsaved:
+            if text is None or "\0" not in text or name in folder.unsaved:
                 continue
             is_needed = name in own or basename(name) in command
             if len(text) <= (MAX_BINARY_LENGTH if is_needed else MAX_UNNAMED_BINARY_LENGTH):
@@ -79,7 +89,7 @@ class FolderJournal(Journal):
                 del changes[name]
             if is_needed or name in new_names:
                 notice = NEVER_LOADED if len(text) > MAX_BINARY_LENGTH else NOT_LOADED
-                self.folder.notify(notice, name)
+                folder.notify(notice, name)
         if changes:
             self.perform(TASK_FILES, json.dumps(changes))
 
@@ -147,8 +157,9 @@ class FolderJournal(Journal):
             if path not in outside_before and self.folder.location and not is_temporary:
                 self.folder.notify(NOT_SAVED, path, "it is outside the home directory")
         if changes:
-            self.folder.write(changes)
-            self.files = self.folder.read()
+            with SignalShield():
+                self.folder.write(changes)
+                self.files = self.folder.read()
             self.on_write()
         if edited and edited.removeprefix(f"{HOME}/") in self.folder.unsaved:
             self.terminal.is_save_in_memory = True

@@ -23,11 +23,12 @@ from kubelab.learn.tasks.old_records.attempts import OLD_CHALLENGE, OLD_PAUSE_SE
 from kubelab.learn.tasks.replies import SILENCE, Replies, Reply, parse_replies
 from kubelab.sim.running.history import EventLimitReached
 from kubelab.tools.terminal.preview import Page
-from kubelab.tools.terminal.session import TerminalSession
+from kubelab.tools.terminal.session import TerminalSession, make_printable
 from kubelab.views.core.controls.control import Refused
 from kubelab.views.core.controls.dispatch import COPY
 from kubelab.views.core.controls.journal import (
     FILES,
+    ROLLED_BACK,
     TASK_FILES,
     Checkpoint,
     Entry,
@@ -56,6 +57,7 @@ class TaskJournal(FolderJournal):
         reply: What `answer` or `cause` replied during the last input.
         typed_answer: The answer that was typed last, to detect one that was given from Python.
         run_typed: Runs `check`, `hint` or `solution` within an input. A replay has none.
+        on_rollback: Called when an input has been undone, with any check that it has run.
         on_request: Called with each session command and its arguments, after their input.
     """
 
@@ -74,6 +76,7 @@ class TaskJournal(FolderJournal):
         self.transcript = self.reply = self.typed_answer = ""
         self.page: Page | None = None
         self.on_request: Callable[[str, str], object] = lambda *_: None
+        self.on_rollback: Callable[[], object] = lambda: None
         self.run_typed: rules.RunCommand | None = None
         # The replies of the input that is being applied, and those that a replay has for the next.
         self._replies: Replies | None = None
@@ -184,11 +187,17 @@ class TaskJournal(FolderJournal):
         """Handle an input to the terminal widget of `practice`."""
         self.load_files(text or "")
         self.reply, self._requests = "", {}
-        if kind in ("feed", "page"):
-            self._enter_line(kind, text)
-        else:
-            self.perform(kind, text, PRACTICE)
-        self.on_change()
+        transcript = self.transcript
+        line = f"{self.terminal.prompt or ''}{text}\n" if kind == "feed" else ""
+
+        def report_rollback() -> None:
+            self.transcript, self.reply = f"{transcript}{make_printable(line)}{ROLLED_BACK}", ""
+
+        with self.rolling_back(restore_view=report_rollback):
+            if kind in ("feed", "page"):
+                self._enter_line(kind, text)
+            else:
+                self.perform(kind, text, PRACTICE)
         self.run_requests()
 
     @property
@@ -206,7 +215,7 @@ class TaskJournal(FolderJournal):
     def _perform_with_files(self, kind: str, text: str | None) -> None:
         # The input reports a line that is too long, and the command a file that did not fit.
         with suppress(ValueError):
-            if kind == "feed" and (copies := self.terminal.read_notebook_files(text or "")):
+            if kind == "feed" and (copies := self.read_named_files(self.terminal, text or "")):
                 self.perform(FILES, json.dumps(copies), PRACTICE)
         self._perform_within_budget(kind, text, PRACTICE)
 
@@ -306,6 +315,11 @@ class TaskJournal(FolderJournal):
 
     def _restore_terminal(self, earlier: TerminalSession) -> None:
         self.terminal.restore(earlier.copy_for(self.cluster, self.cluster))
+
+    def roll_back(self, checkpoint: Checkpoint) -> None:
+        super().roll_back(checkpoint)
+        self._requests = {}
+        self.on_rollback()
 
     def _take_checkpoint(self, label: str, restore_view: RestoreView) -> Checkpoint:
         if self.in_workbench:

@@ -37,6 +37,7 @@ from kubelab.learn.tasks.standing import has_unaided_pass, list_unaided_passes
 from kubelab.learn.tasks.task_commands import TaskCommands
 from kubelab.learn.tasks.unrestored import NotebookWork
 from kubelab.learn.tasks.versions import Offer, list_offers, list_whole_offers
+from kubelab.sim.running.interrupts import SignalShield
 from kubelab.views.core.controls.journal import RestoreView
 from kubelab.views.core.desk import get_desk
 
@@ -101,7 +102,12 @@ class TaskSession(TaskCommands):
         self.journal.folder = self.folder
         self.journal.on_change = self._on_input
         self.journal.on_request = self._on_request
+        self.journal.on_rollback = self._forget_typed_check
         self.journal.run_typed = self.run_typed
+
+    def _forget_typed_check(self) -> None:
+        if self._checked_state is not None:
+            self.results, self._checked_state, self._is_pass_unaided = [], None, False
 
     def _on_input(self) -> None:
         self.alert = ""
@@ -461,6 +467,10 @@ class TaskSession(TaskCommands):
 
     def start_over(self, restore_view: RestoreView = None) -> None:
         """Reset the cluster, and keep the files."""
+        with SignalShield():
+            self._start_over(restore_view)
+
+    def _start_over(self, restore_view: RestoreView) -> None:
         self._end_preview(keeps_pass=False)
         if self._is_kept and self.item.kind != QUESTION and self.journal.has_texts():
             attempts.discard(self.attempt)
@@ -498,6 +508,10 @@ class TaskSession(TaskCommands):
 
     def record(self, is_solved: bool) -> None:
         """Save the work so far, and whether it has just passed a check."""
+        with SignalShield():
+            self._record(is_solved)
+
+    def _record(self, is_solved: bool) -> None:
         if not is_solved:
             self.journal.load_files()
         if not self._is_kept:

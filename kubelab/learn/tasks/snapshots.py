@@ -98,7 +98,7 @@ def replace_files(disk: DiskFolder, snapshot: Snapshot) -> dict[str, str]:
             disk.marker.starting.pop(name, None)
     for name, data in snapshot.files.items():
         try:
-            if name not in disk.unread:
+            if name not in disk.unread or name in disk.foreign_keys:
                 disk.write(name, data)
             elif disk.locate(f"{FILES}/{name}").read_bytes() != data:
                 raise RefusedError(f"{disk.unread[name]}, so move the one here away first")

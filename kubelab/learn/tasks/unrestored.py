@@ -186,6 +186,10 @@ class UnrestoredStore:
     def replace_work(self, old: NotebookWork, new: NotebookWork) -> None:
         self.update(lambda works: [new, *(one for one in works if one != old)])
 
+    def erase(self, item: str) -> None:
+        """Drop all work on an item, from any notebook."""
+        self.update(lambda works: [one for one in works if one.item != item])
+
     def add(self, added: Works) -> None:
         """Add a work file's unrestored work. A notebook that has some here keeps that."""
 

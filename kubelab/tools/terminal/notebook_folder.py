@@ -16,7 +16,7 @@ ones. `LoanReader` reads those, and `lend_files` provides them for one command.
 - `docker build` and `minikube image build`: The folder is copied, without hidden files, notebooks,
   saved work and what `.dockerignore` excludes.
 - Keys, kubeconfigs and files such as `passwords.csv`: `.` and `*` leave them out, until a command
-  names them.
+  names them. In a task, a private key or a kubeconfig with a login is refused even then.
 - A hidden path, or one that leads outside the folder, even through a link: It is refused.
 - More than 1 MB or 2,000 files for one command: The file or folder is refused as a whole.
 - `>`, `sed -i`, `rm` and the editor: They change only the copy. If you then change the real file,
@@ -61,6 +61,7 @@ BUILD_ADVICE = "To build from the real folder, use `c.build_image` in a cell."
 OUTSIDE = "is outside the notebook's folder. Move it there"
 NOT_PLAIN = "is not a relative path with forward slashes, such as manifests/web.yaml"
 HIDDEN = "is a hidden path"
+KEY = "holds a private key or a login, and you will hand in what a task reads"
 TOO_LARGE = "is over the limit of {} MB for the files of one command"
 TOO_MANY = f"is over the limit of {MAX_PATHS:,} files and folders for one command"
 
@@ -74,16 +75,21 @@ class RefusedPathError(Exception):
 
 
 class FolderReader:
-    """Works out the `copies` that the commands of one input need, and in a cell their `loans`."""
+    """Works out the `copies` that the commands of one input need, and in a cell their `loans`.
+
+    A task `refuses_keys`, because its copies become part of a hand-in.
+    """
 
     max_bytes = MAX_BYTES
 
-    def __init__(self, computer: Computer, folder: Path, *, in_cell: bool = False) -> None:
+    def __init__(
+        self, computer: Computer, folder: Path, *, in_cell: bool = False, refuses_keys: bool = False
+    ) -> None:
         self.computer, self.files = computer, computer.process.files
         self.root = Path(os.path.realpath(folder))
         self.copies: dict[str, str | None] = {}
         self.loans: dict[str, str] = {}
-        self._in_cell = in_cell
+        self._in_cell, self._refuses_keys = in_cell, refuses_keys
         self._downloader = None if in_cell else Downloader(computer, self.copies)
         disabled = [
             name for name in uses.STAND_INS if in_cell or name in computer.disabled_commands
@@ -149,7 +155,10 @@ class FolderReader:
             if reason == TOO_LARGE:
                 reason = reason.format((lender or self).max_bytes // 10**6)
             remark = f"{word} was not copied, because {_get_name(subject)} {reason}."
-            remark += f" {BUILD_ADVICE}" if use == uses.CONTEXT else ""
+            if reason == KEY:
+                remark += f" {private_files.MAKE_THROWAWAY}"
+            elif use == uses.CONTEXT:
+                remark += f" {BUILD_ADVICE}"
             # The command must not quietly use an earlier version.
             if self._remove_copies(path) or not is_error:
                 self._remarks.notices.append(remark)
@@ -184,8 +193,7 @@ class FolderReader:
             return {}
         self._remove_copies(path)
         for name, text in texts.items():
-            is_own = self.files.text(name) not in (None, self.computer.copied_files.get(name))
-            if not (is_own or name in self._written or _is_blocked(self.computer, name)):
+            if not (self._has_own_file(name) or _is_blocked(self.computer, name)):
                 self.loans[_get_name(name)] = text
                 self._remarks.notices.append(
                     f"read {word} from the notebook's folder for this command, and kept no copy."
@@ -246,16 +254,37 @@ class FolderReader:
         # The notebook's folder may be Downloads, so `.` and `*` say little about what is wanted.
         is_unnamed = path in (HOME, f"{HOME}/*") and use != uses.KUSTOMIZATION
         if private := [name for name in texts if is_unnamed and self._is_private(name)]:
+            rule = (
+                "" if self._refuses_keys else " Such a file is copied only if a command names it."
+            )
             self._remarks.notices.append(
                 f"did not copy {_format_names(list(map(_get_name, private)), MAX_LISTED)}, which "
-                "may hold credentials. Such a file is copied only if a command names it."
+                f"may hold credentials.{rule}"
             )
-        return {name: text for name, text in texts.items() if name not in private}
+        keys = [name for name in texts if self._refuses_keys and self._is_key(name)]
+        for key in keys:
+            # The terminal's own file of that name, such as a throwaway key, takes its place.
+            if key not in private and not self._has_own_file(key):
+                self._sizes = sizes
+                raise RefusedPathError(key, KEY)
+        omitted = {*private, *keys}
+        return {name: text for name, text in texts.items() if name not in omitted}
+
+    def _has_own_file(self, path: str) -> bool:
+        is_own = self.files.text(path) not in (None, self.computer.copied_files.get(path))
+        return is_own or path in self._written
 
     def _is_private(self, path: str) -> bool:
         if path.endswith("/") or path in self.computer.copied_files:
             return False
-        return private_files.is_suspect(path) or private_files.is_key(path, self._locate(path))
+        return private_files.is_suspect(path) or self._is_key(path)
+
+    def _is_key(self, path: str) -> bool:
+        if path.endswith("/"):
+            return False
+        real = self._locate(path)
+        # A link can give a key another name.
+        return private_files.has_key_name(path) or private_files.is_key(real.name, real)
 
     def _locate(self, path: str) -> Path:
         """Return the real place of one of the terminal's paths. Raises RefusedPathError."""

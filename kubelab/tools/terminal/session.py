@@ -662,12 +662,12 @@ class TerminalSession:
         for path, text in texts.items():
             self.write_file(path, text)
 
-    def read_notebook_files(self, text: str) -> Copies:
+    def read_notebook_files(self, text: str, *, refuses_keys: bool = False) -> Copies:
         """Read what typed lines need from the notebook's folder, to pass to `receive_files`.
 
         Only a notebook's own command line may call this, and never during a replay.
         """
-        return self._read_folder(text, in_cell=False)[0]
+        return self._read_folder(text, in_cell=False, refuses_keys=refuses_keys)[0]
 
     def advise_on_real_files(self, text: str) -> None:
         """Prepare hints for a `%%terminal` cell whose commands name files beside the notebook."""
@@ -680,11 +680,15 @@ class TerminalSession:
         """Read what an experiment's commands need: the copies, and the files for `lend_files`."""
         return self._read_folder(text, in_cell=True)
 
-    def _read_folder(self, text: str, *, in_cell: bool) -> tuple[Copies, Mapping[str, str]]:
+    def _read_folder(
+        self, text: str, *, in_cell: bool, refuses_keys: bool = False
+    ) -> tuple[Copies, Mapping[str, str]]:
         if not self._computer.shell.paused:
             return {}, {}
         try:
-            reader = FolderReader(self._computer, Path.cwd(), in_cell=in_cell)
+            reader = FolderReader(
+                self._computer, Path.cwd(), in_cell=in_cell, refuses_keys=refuses_keys
+            )
         except FileNotFoundError:
             return {}, {}
         self._remarks = {}

@@ -9,7 +9,8 @@ from __future__ import annotations
 import html
 import json
 import os
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
 from functools import lru_cache
 from pathlib import Path
 from typing import Any
@@ -17,7 +18,14 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.sim.host import reruns
 from kubelab.sim.interface import arguments
-from kubelab.views.core.controls.journal import CONTINUED, FILES, Journal, Mark, get_journal
+from kubelab.views.core.controls.journal import (
+    CONTINUED,
+    FILES,
+    Checkpoint,
+    Journal,
+    Mark,
+    get_journal,
+)
 from kubelab.views.core.drawing.palette import build_theme_css
 from kubelab.views.core.widgets import widget
 from kubelab.views.core.widgets.bundling import bundle_module
@@ -61,6 +69,8 @@ class TerminalView:
         self.screen = GREETING
         self.widget: Any = None
         self._still: Still | None = None
+        # The state before the line that is running, and the point that it has reached.
+        self._unfinished: tuple[Checkpoint, Mark] | None = None
 
     def handle(self, message: dict[str, Any]) -> dict[str, Any]:
         """Apply a message from the page, and return the reply. Errors are shown in the terminal."""
@@ -68,23 +78,26 @@ class TerminalView:
         problem, before = "", self.session.elapsed_ns
         journal = get_journal(self.session.cluster)
         journal.forget_rewound()
-        start = journal.mark()
-        try:
-            line = str(message.get("text", "")) if message.get("type") == "line" else ""
-            if line and (copies := self.session.read_notebook_files(line)):
-                self.session.receive_files(copies)
-                journal.observe(FILES, json.dumps(copies), start)
-                start = journal.mark()
 
-            def apply() -> None:
+        def apply() -> None:
+            with self._rolling_back(journal, message):
+                start = journal.mark()
+                line = str(message.get("text", "")) if message.get("type") == "line" else ""
+                if line and (copies := journal.read_named_files(self.session, line)):
+                    self.session.receive_files(copies)
+                    journal.observe(FILES, json.dumps(copies), start)
+                    start = journal.mark()
                 was_busy = not self.session.is_idle
                 reply.update(self._apply(message))
                 _record(journal, message, start, has_ended=was_busy and self.session.is_idle)
 
+        try:
             if message.get("type") in ("save", "quit"):
                 reply.update(close_editor(self.session, message, apply))
             else:
                 apply()
+        except KeyboardInterrupt:
+            problem = "kubelab: the command was interrupted\n"
         except (ValueError, TypeError, LookupError, OSError) as error:
             problem = f"kubelab: {error}\n"
         update = self.session.poll()
@@ -102,6 +115,28 @@ class TerminalView:
             "clock": f"{self.session.cluster.now:%H:%M:%S}",
             **reply,
         }
+
+    @contextmanager
+    def _rolling_back(self, journal: Journal, message: Mapping[str, object]) -> Iterator[None]:
+        """In a task, undo a line that is interrupted, even during one of the ticks that run it."""
+        unfinished, self._unfinished = self._unfinished, None
+        if journal.is_handed_in and message.get("type") in KEYBOARD_INPUTS:
+            # The task's journal may have a terminal of its own.
+            earlier = self.session.copy_for(journal.cluster, journal.cluster)
+            with journal.rolling_back(restore_view=lambda: self.session.restore(earlier)) as start:
+                yield
+        else:
+            # What a cell or another view has done in the meantime must not be undone with it.
+            start = unfinished[0] if unfinished and unfinished[1] == journal.mark() else None
+            try:
+                yield
+            except KeyboardInterrupt:
+                if start is not None:
+                    journal.roll_back(start)
+                    journal.on_change()
+                raise
+        if start is not None and not self.session.is_idle:
+            self._unfinished = start, journal.mark()
 
     def _apply(self, message: dict[str, Any]) -> dict[str, Any]:
         session, kind, text = self.session, message.get("type"), str(message.get("text", ""))

@@ -108,13 +108,22 @@ class ProgressStore:
         except (OSError, storage.NewerVersionError) as error:
             self._record_error(error)
 
+    def replace_entry(self, name: str, entry: Entry) -> None:
+        """Save an entry without merging it. Another running kernel may add its own copy again."""
+        self._write({name: entry})
+
     def save(self) -> None:
         """Merge and write the file. If that fails, warn the learner and set `error`."""
+        self._write({})
+
+    def _write(self, replaced: Entries) -> None:
         if is_static():
             return
 
         def merge_and_format(contents: bytes | None) -> bytes:
             self._merge(contents)
+            for name, entry in replaced.items():
+                _assign(self.get_entry(name), entry)
             return format_entries(self.entries)
 
         try:

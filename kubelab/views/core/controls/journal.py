@@ -3,6 +3,8 @@
 Before each action, the journal forks the cluster. Undo, and the rollback of a refused action, put
 that fork's state back into the same `Cluster` object. Undo first forks the present, for Redo.
 
+A line that is interrupted in a task's terminal is rolled back in the same way (`rolling_back`).
+
 A command is an action if it writes to etcd, changes a file, sends a signal, causes a fault or a
 load, or waits. Undo restores the terminal too, and Redo is offered until the next action.
 
@@ -15,7 +17,7 @@ from __future__ import annotations
 import json
 import shlex
 from collections import deque
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
 from pathlib import Path
@@ -30,6 +32,7 @@ from kubelab.explain.records.actions import has_actions, has_changes
 from kubelab.sim.kernel import Event
 from kubelab.sim.running import time_skip
 from kubelab.sim.running.history import ExternalInput
+from kubelab.sim.running.interrupts import SignalShield
 from kubelab.views.core.controls import manifest_files
 from kubelab.views.core.controls.control import Refused, join_command
 from kubelab.views.core.controls.pauses import (
@@ -59,6 +62,7 @@ NO_ENTRY = -1
 FILES = "files"
 # The same for a task's own folder.
 TASK_FILES = "task files"
+ROLLED_BACK = "kubelab: this input did not finish, so its changes to the cluster were undone\n"
 SERVED = "Real clients may already have seen the result, so this cluster cannot go back."
 CHANGED = "A cell, a terminal or another view has changed the cluster or your files since {}."
 FORK_OFFERS = {"undo": ("Go back in a fork", "copy"), "redo": ("Redo in a fork", "copy")}
@@ -146,6 +150,7 @@ class Journal:
         undo_refusal: Why the cluster cannot go back, if it cannot.
         has_command_line: Whether the user can type commands into a view.
         downloads: Whether Save sends the file to the browser instead of writing it.
+        is_handed_in: Whether inputs, or the files that they write, become part of a task's work.
         is_task: Whether the cluster belongs to a task, whose workbench has no start screen.
         task_folder: The folder of that task's manifests, which the editor applies together.
         task_key: That task and its seed, under which the browser keeps the editor's drafts.
@@ -165,7 +170,7 @@ class Journal:
         self.on_change: Callable[[], object] = lambda: None
         self.undo_refusal = ""
         self.has_command_line = cluster.has_terminal
-        self.downloads = self.is_task = False
+        self.downloads = self.is_task = self.is_handed_in = False
         self.task_folder = self.task_key = ""
         self.is_false_lead: Callable[[Chapter | None], bool] | None = None
         self.screen = self.last_command = self.last_output = self.last_error = ""
@@ -311,10 +316,9 @@ class Journal:
             with self._record_action(text or "", None):
                 enter_input()
             return
-        self.forget_rewound()
-        enter_input()
-        self._forget_look()
-        self.on_change()
+        with self.rolling_back():
+            enter_input()
+            self._forget_look()
 
     def _has_paused_ahead(self) -> bool:
         """Check whether the next line's pause has already passed, after a change.
@@ -390,8 +394,12 @@ class Journal:
         """Finish a task's own commands in the last line, which may move the view."""
 
     def _copy_named_files(self, session: TerminalLike, line: str | None) -> None:
-        if line is not None and (copies := session.read_notebook_files(line)):
+        if line is not None and (copies := self.read_named_files(session, line)):
             self.perform(FILES, json.dumps(copies))
+
+    def read_named_files(self, session: TerminalLike, line: str) -> Mapping[str, str | None]:
+        """Read the files beside the notebook that a line needs, and that this record may hold."""
+        return session.read_notebook_files(line, refuses_keys=self.is_handed_in)
 
     def perform(self, kind: str, text: str | None, mode: str = "") -> tuple[str, int]:
         """Apply and record one input, and return its output and exit status."""
@@ -486,24 +494,44 @@ class Journal:
         self.screen = f"{self.screen}{text}{ending}"[-MAX_SCREEN_LENGTH:]
 
     @contextmanager
-    def _record_action(self, label: str, restore_view: RestoreView) -> Iterator[None]:
+    def rolling_back(
+        self, label: str = "", restore_view: RestoreView = None
+    ) -> Iterator[Checkpoint | None]:
+        """Undo the block's inputs if it is refused or interrupted, and then call `on_change`.
+
+        Half a line cannot be recorded, because a replay would run all of it. The block gets the
+        state from before, unless the cluster cannot be copied.
+        """
         self.forget_rewound()
-        first, checkpoint = len(self.entries), None
+        checkpoint = None
         try:
             checkpoint = self._take_checkpoint(label.split("\n")[0], restore_view)
         except (ValueError, TypeError) as error:
             self.undo_refusal = f"Undo is not available, because {error}."
             self.forget_actions()
-        self.current_cluster.history.note_action_start()
         try:
-            yield
+            yield checkpoint
         except BaseException as error:
             # A served cluster is locked during an action, so no client has seen a canceled one.
             is_canceled = isinstance(error, KeyboardInterrupt) and not self.undo_refusal
             if checkpoint is not None and (is_canceled or not self._get_refusal()):
-                self._restore(checkpoint)
+                self.roll_back(checkpoint)
             raise
-        else:
+        finally:
+            with SignalShield():
+                self.on_change()
+
+    def roll_back(self, checkpoint: Checkpoint) -> None:
+        """Return to the state before an input that has not finished."""
+        with SignalShield():
+            self._restore(checkpoint)
+
+    @contextmanager
+    def _record_action(self, label: str, restore_view: RestoreView) -> Iterator[None]:
+        with self.rolling_back(label, restore_view) as checkpoint:
+            first = len(self.entries)
+            self.current_cluster.history.note_action_start()
+            yield
             if checkpoint and self.entries[first:]:
                 action = Action(checkpoint, first, self.entries[first].start, self.author)
                 self._undecided = action, tuple(self.done), tuple(self.undone)
@@ -512,8 +540,6 @@ class Journal:
                 self.undone.clear()
                 self.done.append(action)
                 self._forget_look()
-        finally:
-            self.on_change()
 
     @contextmanager
     def deferring_changes(self) -> Iterator[None]:
@@ -661,10 +687,11 @@ class Journal:
         return actions[-1]
 
     def _return_to(self, checkpoint: Checkpoint, outcome: str) -> None:
-        self._restore(checkpoint)
-        self.last_command, self.last_output = f"# {outcome}: {checkpoint.label}", ""
-        self._print(self.last_command)
-        self.on_change()
+        with SignalShield():
+            self._restore(checkpoint)
+            self.last_command, self.last_output = f"# {outcome}: {checkpoint.label}", ""
+            self._print(self.last_command)
+            self.on_change()
 
     def _restore(self, checkpoint: Checkpoint) -> None:
         self.cluster.restore(checkpoint.cluster)

@@ -247,11 +247,8 @@ def list_chapters(cluster: ClusterLike, story: Story) -> list[Chapter]:
     chapters = _add_replication(chapters, replicated)
     latest = get_story(cluster, size).list_chapters(cluster) if after == len(firsts) else []
     if latest and latest[-1].kind == ENDING:
-        title, why, is_failure = conclude(cluster)
         begins = min(chapters[-1].end + 1, size) if chapters else latest[-1].start
-        chapters.append(
-            latest[-1]._replace(title=title, why=why, start=begins, is_failure=is_failure)
-        )
+        chapters.append(latest[-1]._replace(start=begins, is_failure=conclude(cluster).is_failure))
     return chapters
 
 

@@ -10,7 +10,7 @@ import pytest
 from kubelab import Cluster, learn
 from kubelab.explain.story import get_story
 from kubelab.learn.whatif import menu
-from kubelab.views.core.frames.header import describe_words
+from kubelab.views.core.frames.choice import describe_words
 from tests.explain.nonsense import (
     NONSENSE,
     SENTENCES,

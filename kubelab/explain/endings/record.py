@@ -327,6 +327,16 @@ class Ending(NamedTuple):
         return headline.rank <= Rank.BROKEN and headline.problem.root.reason not in HARMLESS
 
     @property
+    def has_breakage(self) -> bool:
+        """Whether the story has left something broken, even if that was intended.
+
+        Unlike `is_failure`, this counts a connection that a policy drops, and a stopped component.
+        """
+        if self.is_failure or self.leads_with_outage or self.clients.lost:
+            return True
+        return self.headline.rank in (Rank.OUTAGE, Rank.FAULT) and self.headline.problem is not None
+
+    @property
     def has_problems(self) -> bool:
         """Whether anything is wrong, even if it was intended."""
         loads = filter(None, (self.clients.traffic, self.clients.other_traffic))

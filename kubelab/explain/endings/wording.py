@@ -136,7 +136,11 @@ def _fit_sentences(sentences: list[Sentence], room: int) -> str:
 def describe_cause(ending: Ending) -> str:
     """Return what explains the headline, unless the headline explains itself."""
     needs = Need.ROOT, Need.SETTING, Need.CAUSE, Need.QUOTATION
-    causes = [one for one in _list_sentences(ending)[1] if one[0] in needs]
+    sentences = _list_sentences(ending)[1]
+    causes = [one for one in sentences if one[0] in needs]
+    if ending.clients.lost and not (causes or ending.is_failure):
+        # The headline has only the lost connection or the change behind it, so add the other.
+        causes = sorted(sentences, key=lambda one: one[0])[:1]
     if ending.clues:
         return _fit_sentences(causes, MAX_REASON_LENGTH)
     return shorten_note(causes[0][1], MAX_REASON_LENGTH) if causes else ""

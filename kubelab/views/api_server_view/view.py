@@ -144,7 +144,9 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: Options) -> Frame
 
 def give_account(view: View, cursor: Cursor) -> Account:
     """Tell a moment that is none of the request's steps, which are all that the view shows."""
-    return Account("The API server has no request of yours to show here")
+    ending = cursor.chapter.ending if cursor.chapter else None
+    is_refused = ending is not None and ending.headline is ending.change
+    return Account("The API server has no request of yours to show here", tells_ending=is_refused)
 
 
 def explain_end(cluster: ClusterLike, options: Options) -> str:

@@ -73,8 +73,9 @@ def _describe_obstacle(view: View, story: Story, cursor: Cursor) -> Account | No
     is_failure = bool(ending and ending.is_failure)
     if cursor.chapter and problem and hold == problem.hold and ending and ending.is_failure:
         # The ending itself leads with that hold.
-        return Account(cursor.chapter.title, events=(hold.event,), is_failure=True)
-    return Account(to_upper(title), join_sentences([rest]), (hold.event,), is_failure)
+        return Account(cursor.chapter.title, cursor.chapter.why, (hold.event,), True, True)
+    account = Account(to_upper(title), join_sentences([rest]), (hold.event,), is_failure)
+    return account._replace(tells_cause=problem is not None and hold == problem.root.hold)
 
 
 def _is_own(view: View, hold: Hold) -> bool:

@@ -7,12 +7,6 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj
-from kubelab.explain.health.summary import summarize
-from kubelab.explain.sentences import to_upper
-from kubelab.views.core.controls.journal import get_journal
-from kubelab.views.core.frames import header, headline
-from kubelab.views.core.frames.words import Words
-from kubelab.views.core.kind import BY_CHAPTER
 
 if TYPE_CHECKING:
     from kubelab.views.core.controls.cell import Passage
@@ -66,40 +60,12 @@ def get_open_experiment(view: View) -> Experiment | None:
     return experiment if experiment and experiment.is_open(view) else None
 
 
-def add_experiment(head: dict[str, Any], view: View, words: Words) -> None:
-    """Add a question or its verdict to a header. A question replaces the headline."""
+def add_experiment(head: dict[str, Any], view: View, question: Mapping[str, object]) -> None:
+    """Add a question or its verdict to a header, and hide what would give the answer away."""
     if view.desk.experiment is None:
-        _hide_cause(head, view, words)
         return
-    state = head["experiment"] = view.desk.experiment.describe(view)
+    head["experiment"] = question
     if head["console"] and view.desk.experiment.hides_output(view):
         head["console"]["output"] = ""
-    if "options" in state and not head["preview"]:
-        what, why = state["what"], state["why"]
-        head["sentence"] = {
-            "actor": "",
-            "who": "",
-            "what": what,
-            "why": why,
-            "text": f"{what} {why}",
-        }
-        head["headline"] = [[(what, "")], [(why, "")]]
-        if head["console"]:
-            head["console"]["preview"] = state["commands"]
-    elif "answer" in state and head["summary"] and view.by != BY_CHAPTER and head["focus"]:
-        # In a view that goes write by write, the last step is the answer.
-        step = head["sentence"] = header.describe_step(view, words)
-        head["headline"] = headline.color_sentence(step)
-
-
-def _hide_cause(head: dict[str, Any], view: View, words: Words) -> None:
-    """Open a task with its symptom alone, because finding the cause is the learner's job."""
-    journal = get_journal(view.cluster)
-    if journal.is_task and view.is_present and journal.is_at_start and not view.desk.selection:
-        if journal.is_false_lead and journal.is_false_lead(view.position.chapter):
-            counts = to_upper(summarize(view.cluster, view.cursor.event).counts)
-            what = words.summary or counts
-            head["sentence"] = headline.Headline(what.removesuffix(".")).to_sentence()
-            head["headline"] = headline.color_sentence(head["sentence"])
-        head["sentence"] = {**head["sentence"], "why": "", "text": head["sentence"]["what"]}
-        head["headline"] = [head["headline"][0], []]
+    if head["console"] and "options" in question and not head["preview"]:
+        head["console"]["preview"] = question["commands"]

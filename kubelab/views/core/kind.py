@@ -99,8 +99,6 @@ class Kind:
     conclusion: Callable[[Any, Cursor], int] | None = None
     # Returns why no further stop can occur, given the options. Step then leaves the clock alone.
     explain_end: Callable[[Any, dict[str, Any]], str] | None = None
-    # Returns a headline that replaces the usual one until the user moves the view.
-    explain: Callable[[Any, Cursor, dict[str, Any]], str] | None = None
     # Whether the view always opens on a summary of the present, for which `frame` gets no focus.
     summarizes: bool = False
     # A picture with its own time axis has a slider instead of the time track.
@@ -124,8 +122,6 @@ class Kind:
     # Returns whether a tab passes over a stop, unless it steps by message. While steps pass over
     # such stops, `frame` gets the option `folds`.
     folds: Callable[[ClusterLike, Event, Mapping[str, object]], bool] | None = None
-    # Says what is wrong with the view's own component, given a frame. A tab opens with that.
-    outage: Callable[[ClusterLike, Cursor, Mapping[str, object]], str] | None = None
     # Draws a frame in the little room beside a task's file.
     draw_small: Callable[[dict[str, object], float], Picture] | None = None
     # Lists what an output's steps cover, given its last picture and whether to include its chips.

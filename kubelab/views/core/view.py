@@ -44,7 +44,7 @@ from kubelab.views.core.drawing.picture import LINK, WIDTH, Picture
 from kubelab.views.core.drawing.workload_colors import inherit_colors
 from kubelab.views.core.experiment import get_open_experiment
 from kubelab.views.core.exports import still
-from kubelab.views.core.frames import header
+from kubelab.views.core.frames.choice import describe_words
 from kubelab.views.core.frames.rendering import Renderer
 from kubelab.views.core.frames.words import Words
 from kubelab.views.core.inspection import causes
@@ -894,7 +894,7 @@ class View(Nesting, PublicApi):
 
     def _describe_step(self, cursor: Cursor, by: str) -> dict[str, str]:
         words = self.kind.words(self.kind.frame(self.cluster, cursor, self.options))
-        return header.describe_words(self.cluster, cursor.focus, words, by)
+        return describe_words(self.cluster, cursor.focus, words, by)
 
     # Rendering.
 

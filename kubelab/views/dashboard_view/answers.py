@@ -8,24 +8,26 @@ gets a list of the events that affected it.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
-from dataclasses import replace
-from functools import partial
+from collections.abc import Callable
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
-from kubelab.explain.health import summary
-from kubelab.explain.health.inference import Stored, is_ready
+from kubelab.explain.health.inference import Stored
 from kubelab.explain.past import find_object, split_name
 from kubelab.explain.records.outages import list_stopped_components
 from kubelab.sim.kernel import Event
-from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 from kubelab.views.controllers_view.view import KIND as CONTROLLERS
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.inspection.etcd_journal import get_journal
+from kubelab.views.core.inspection.items import (
+    MAX_SEARCHED_EVENTS,
+    explain_item,
+    find_decision,
+    iter_recent_events,
+)
 from kubelab.views.core.inspection.topic import Topic
 from kubelab.views.core.kind import Kind
 from kubelab.views.core.view import View
@@ -42,28 +44,15 @@ from kubelab.views.request_parts.hops import OUTSIDE, parse_host_port
 from kubelab.views.scheduler_view.view import KIND as SCHEDULER
 from kubelab.views.traffic_view.view import KIND as TRAFFIC
 
-# The maximum number of events to search for the last one about the selection.
-MAX_SEARCHED_EVENTS = 20_000
-
 
 def build_panel(shown: Any, kind: Kind, options: dict[str, Any], cursor: Cursor) -> dict[str, Any]:
     """Return another view's frame, positioned at its last stop before the cursor."""
     focus = _find_last_stop(shown, kind, options, cursor.event)
     return {
         "kind": kind.name,
-        "verdict": explain_item(get_desk(shown).selection or ("", ""), shown, cursor, options),
+        "verdict": explain_item(get_desk(shown).selection or ("", ""), shown, cursor),
         "frame": kind.frame(shown, Cursor(cursor.event, focus, 999), options),
     }
-
-
-def explain_item(item: tuple[str, str], cluster: ClusterLike, cursor: Cursor, _: object) -> str:
-    """Return what is wrong with an item or, for a healthy pod, how it got its node."""
-    problem = cursor.read_problems(cluster).find(Subject(*item))
-    if problem is not None and problem.reason != Reason.MISSING:
-        text = summary.explain(problem)
-        return f"{text if text.startswith(item[1]) else text[0].upper() + text[1:]}."
-    decision = _find_decision(cluster, item[1], cursor.event) if item[0] == "Pod" else None
-    return cluster.tell(decision) if decision else ""
 
 
 def open_explanation(cluster: ClusterLike, cursor: Cursor) -> View | None:
@@ -73,30 +62,15 @@ def open_explanation(cluster: ClusterLike, cursor: Cursor) -> View | None:
         return None
     kind, options = chosen
     if kind is KUBELET and not cursor.read_problems(cluster).find(Subject(*item)):
-        kind = SCHEDULER if _find_decision(cluster, item[1], cursor.event) else kind
-    return View(cluster, replace(kind, explain=partial(explain_item, item)), options, by="decision")
-
-
-def _iter_recent_events(cluster: ClusterLike, event: int) -> Iterator[Event]:
-    """Yield the events up to an ID, newest first."""
-    for index in range(event - 1, max(event - MAX_SEARCHED_EVENTS, 0) - 1, -1):
-        yield cluster.trace[index]
-
-
-def _find_decision(cluster: ClusterLike, pod: str, event: int) -> Event | None:
-    """Find the scheduler's decision about a pod that is Ready."""
-    obj = find_object(cluster.at(event=event), "Pod", pod)
-    events = _iter_recent_events(cluster, event) if obj and is_ready(obj) else ()
-    return next(
-        (e for e in events if e.verb == "schedule_one" and e.detail.get("pod") == pod), None
-    )
+        kind = SCHEDULER if find_decision(cluster, item[1], cursor.event) else kind
+    return View(cluster, kind, options | {"item": item}, by="decision")
 
 
 def _find_request(
     cluster: ClusterLike, event: int, is_wanted: Callable[[str, str], bool]
 ) -> Event | None:
     """Return the start of the last request whose pod and host are wanted."""
-    for item in _iter_recent_events(cluster, event):
+    for item in iter_recent_events(cluster, event):
         if item.verb in PROGRAMS and item.target.startswith("tools/"):
             pod, url = item.detail.get("pod"), item.detail.get("url")
             if pod and url and is_wanted(pod, parse_host_port(url)[0]):

@@ -10,6 +10,7 @@ from kubelab.explain.past import find_object
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.records.actions import has_changes
 from kubelab.explain.records.corefile import COREFILE
+from kubelab.explain.records.outages import list_stopped_components
 from kubelab.explain.story import Story, get_story
 from kubelab.explain.traffic.dns.outcome import judge_lookup
 from kubelab.explain.traffic.dns.record import LookupRecord
@@ -24,12 +25,12 @@ from kubelab.views.core.frames.account import Account
 from kubelab.views.core.frames.words import plural
 from kubelab.views.core.inspection import health
 from kubelab.views.core.inspection.topic import Topic
-from kubelab.views.core.stepping.verdicts import is_refusal
+from kubelab.views.core.stepping.verdicts import is_refusal, is_verdict
 from kubelab.views.core.view import View
-from kubelab.views.dns_view.origin import list_subjects
+from kubelab.views.dns_view.origin import list_subjects, read_origin, summarize_records
 from kubelab.views.dns_view.record_chapters import describe_updates, list_missing
-from kubelab.views.request_parts.chapters import is_in_request, list_requests
-from kubelab.views.request_parts.records import get_short_name
+from kubelab.views.request_parts.chapters import PROGRAMS, is_in_request, list_requests
+from kubelab.views.request_parts.records import get_short_name, list_servers
 from kubelab.views.request_parts.watch_chapters import Update
 from kubelab.views.request_parts.zones import list_zone_events
 
@@ -47,11 +48,12 @@ def build_account(view: View, cursor: Cursor) -> Account:
     milestones = [one for one in story.milestones if one.event <= cursor.event]
     reloads = tuple(one.event for one in milestones if one.kind is MilestoneKind.RELOADED)
     is_edited = any(one.subject == COREFILE for one in milestones)
+    is_broken = bool(ending and ending.ending and ending.ending.has_breakage)
     if ending and (is_edited or _affects_lookups(ending)):
-        return Account(ending.title, ending.why, reloads, ending.is_failure, tells_ending=True)
+        return Account(ending.title, ending.why, reloads, is_broken, tells_ending=True)
     if health.is_starting(cluster, cursor):
         return Account("CoreDNS has not started yet", "The cluster is new.")
-    if outage := health.describe_dns(cluster, cursor, {}):
+    if outage := health.describe_dns(cluster, cursor):
         return Account(outage, is_failure=True)
     if reloads:
         return Account("CoreDNS has begun to use its new Corefile", events=reloads)
@@ -59,7 +61,19 @@ def build_account(view: View, cursor: Cursor) -> Account:
         return Account("CoreDNS still uses its old Corefile")
     topic = Topic(cluster, cursor)
     subjects = list_subjects(topic)
-    if updates := _list_net_updates(cluster, story, cursor):
+    servers = list_servers(
+        topic.moment, cursor.event, list_stopped_components(cluster, cursor.event)
+    )
+    origin = read_origin(topic, subjects, servers) if subjects else None
+    updates = _list_net_updates(cluster, story, cursor)
+    is_stale = origin is not None and any(one["is_stale"] for one in origin["replicas"])
+    # Records that have not changed are beside the point if something else has broken.
+    is_result = ending is not None and not ending.is_failure and (updates or not is_broken)
+    if origin and (is_stale or is_result):
+        title, why, is_failure = summarize_records(origin)
+        events = tuple(one.events[0].id for one in updates)
+        return Account(title, why, events, is_failure, tells_ending=not is_broken)
+    if updates:
         # The picture shows one Service, which is the likeliest to matter.
         shown = [one for one in updates if [one.key] == subjects[:1]]
         return _describe_change(shown or updates)
@@ -93,7 +107,10 @@ def _describe_lookup(cluster: ClusterLike, cursor: Cursor) -> Account | None:
         end = next((one for one in events if one.verb == "resolved"), None)
         if start and end and not is_address(start.detail["name"]):
             title, why, is_failure = judge_lookup(LookupRecord.read(cluster, start, end.id)).caption
-            return Account(title, why, (start.id,), is_failure)
+            # The ending of a lookup is its result, and a request ends there if its lookup fails.
+            is_result = is_failure or cluster.trace[request - 1].verb not in PROGRAMS
+            is_ending = cursor.chapter is not None and is_verdict(cursor.chapter)
+            return Account(title, why, (start.id,), is_failure, is_result and is_ending)
         if start is None or is_address(start.detail["name"]):
             return Account("DNS has no part in this request")
     return None

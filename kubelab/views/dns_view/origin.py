@@ -284,7 +284,8 @@ def name_nodes(replica: Replica) -> str:
     return join_names(sorted({pod["node"] for pod in replica["pods"]}))
 
 
-def _summarize(origin: Origin) -> Caption:
+def summarize_records(origin: Origin) -> Caption:
+    """Describe a Service's records. Only a lookup shows whether its name resolves."""
     name, first = get_short_name(origin["key"]), origin["replicas"][0]
     if stale := next((one for one in origin["replicas"] if one["is_stale"]), None):
         state = "still has the old records of" if stale["total"] else "has no record yet for"
@@ -304,18 +305,18 @@ def _summarize(origin: Origin) -> Caption:
     if not first["total"]:
         title = f"The name {name} has no record"
     elif target == HEADLESS:
-        title = f"The name {name} resolves to {plural(first['total'], 'address')}"
+        title = f"CoreDNS has {plural(first['total'], 'address')} for {name}"
     elif is_address(target):
         is_same = not first["records"][0]["mark"] and any(
             row["mark"] for row in origin["endpoints"]
         )
-        title = f"The name {name} {'still ' * is_same}resolves to {target}"
+        title = f"CoreDNS {'still ' * is_same}has the address {target} for {name}"
     return Caption(title, explain_target(target) if first["total"] or target == HEADLESS else "")
 
 
 def describe_origin(origin: Origin) -> Words:
-    """Say what the Service's name resolves to, and list everything that the picture shows."""
-    result = _summarize(origin)
+    """Say which records the Service's name has, and list everything that the picture shows."""
+    result = summarize_records(origin)
     records = tuple(
         (row["text"], row["note"], pod["name"], row["mark"])
         for replica in origin["replicas"]
@@ -338,4 +339,5 @@ def describe_origin(origin: Origin) -> Words:
         who="CoreDNS",
         tables=tuple(one for one in tables if one.rows),
         result=result,
+        shows_state=True,
     )

@@ -89,14 +89,10 @@ def _build_subject_frame(
     if origin is None:
         apps = [] if subjects else [one for one in topic.apps if not one.startswith("kube-system/")]
         return data | {"unexposed": [app.partition("/")[2] for app in apps]}
-    explains = cursor.shows == STEP
-    if cursor.chapter and cursor.is_ending:
-        is_stale = any(one["is_stale"] for one in origin["replicas"])
-        explains = is_clicked or is_stale or not cursor.chapter.is_failure
     return data | {
         "origin": origin,
         "servers": servers,
-        "explains": explains,
+        "is_clicked": is_clicked and cursor.is_ending,
         "covers_lookup": not follows_services,
         "shows_file": bool(options.get("file")),
     }

@@ -32,7 +32,6 @@ from kubelab.views.core.arguments import (
 from kubelab.views.core.drawing.chips import CHIP
 from kubelab.views.core.drawing.picture import LINK
 from kubelab.views.core.frames.account import Component
-from kubelab.views.core.inspection import health
 from kubelab.views.core.stepping import cursors, moves
 from kubelab.views.core.stepping.stages import Stages
 from kubelab.views.core.view import Kind, View
@@ -274,6 +273,5 @@ KIND = Kind(
     retell=retell,
     open_at=open_on_way,
     component=Component(("coredns", "resolver"), build_account, find_aside),
-    outage=health.describe_dns,
     panels={"hop": describe_hop},
 )

@@ -86,7 +86,8 @@ def _describe_step(data: dict[str, Any], event: Event) -> str:
 def describe_frame(data: dict[str, Any]) -> Words:
     """Return the sentence, the alt text and the tables of a frame."""
     words = describe_origin(data["origin"]) if data["origin"] else _describe_lookup(data)
-    words = replace(words, alt=words.alt + describe_chips(data["chips"]))
+    alt = words.alt + describe_chips(data["chips"])
+    words = replace(words, alt=alt, is_chosen=bool(data.get("is_clicked")))
     if data["origin"] or not data["is_pod_gone"]:
         return words
     note = f"Pod {data['pod'].removeprefix('default/')} has since been deleted."

@@ -230,7 +230,7 @@ def _add_panel(scene: Scene, subject: Subject, data: dict[str, Any]) -> Write | 
     # The headline must tell the write that is drawn, even if the cursor is on another one.
     is_elsewhere = scene.cursor.shows == STEP and subject.step != scene.step
     data["outcome"], data["is_clicked"] = outcome, bool(scene.clicked or is_elsewhere)
-    data["explains"] = bool(scene.clicked or scene.read or scene.browsing.shows_contents)
+    data["is_chosen"] = bool(scene.clicked or scene.read or scene.browsing.shows_contents)
     current = scene.clicked or subject.step
     focus = scene.focus if current == scene.step and not scene.clicked else None
     _add_current(scene, data, current, focus)
@@ -244,7 +244,7 @@ def _add_panel(scene: Scene, subject: Subject, data: dict[str, Any]) -> Write | 
 def _add_chapter(scene: Scene, data: dict[str, Any]) -> None:
     """Add what a chapter says besides its write, unless the user has asked for something else."""
     data |= {"no_write": "", "silence": None, "chapter_reason": "", "is_one_of_many": False}
-    if data["explains"]:
+    if data["is_chosen"]:
         return
     chapter, data["no_write"] = scene.cursor.chapter, scene.no_write
     if scene.silent_node:

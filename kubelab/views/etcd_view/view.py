@@ -20,7 +20,6 @@ from kubelab.views.core.arguments import Misuse, require_cluster, require_string
 from kubelab.views.core.drawing.palette import get_actor
 from kubelab.views.core.frames.account import MAX_WHY_LENGTH, Component
 from kubelab.views.core.frames.words import Table, Words, plural
-from kubelab.views.core.inspection import health
 from kubelab.views.core.inspection.etcd_journal import get_journal, is_visible
 from kubelab.views.core.stepping import moves
 from kubelab.views.core.view import Kind, View
@@ -234,7 +233,7 @@ def _list_tables(data: dict[str, Any]) -> tuple[Table, ...]:
 
 def describe_frame(data: dict[str, Any]) -> Words:
     """Return the alt text, the sentence and the tables for a frame."""
-    return replace(_describe_frame(data), explains_story=True)
+    return replace(_describe_frame(data), explains_story=True, is_chosen=data["is_chosen"])
 
 
 def _describe_frame(data: dict[str, Any]) -> Words:
@@ -360,7 +359,6 @@ KIND = Kind(
     component=Component(("etcd",), give_account, put_aside),
     before=lambda data: data | {"in_flight": True} if data["notification"] else None,
     folds=model.is_routine_report,
-    outage=health.describe_etcd,
     lands_ns=LANDS_NS,
     panels={"key": describe_key},
 )

@@ -8,8 +8,8 @@ from kubelab.explain.chapters.chapter import ENDING, Chapter
 from kubelab.explain.chapters.outline import Outline, Wave
 from kubelab.explain.endings.apps import find_restart, find_result
 from kubelab.explain.endings.comparison import App
-from kubelab.explain.endings.record import Ending
-from kubelab.explain.endings.wording import describe_fact, list_evidence
+from kubelab.explain.endings.record import Ending, Rank
+from kubelab.explain.endings.wording import describe_fact, list_evidence, write_ending
 from kubelab.explain.health.problems import Problem, Problems
 from kubelab.explain.health.summary import explain
 from kubelab.explain.index import index_of
@@ -75,19 +75,24 @@ def describe_pod(cluster: ClusterLike, pod: str, event: int) -> Account:
     story = get_story(cluster, event)
     last = index_of(cluster, "pods", get_pod).find_last(pod, event)
     events = (last,) if last else ()
+    chapters = story.list_chapters(cluster) if event >= story.seen else []
+    ending = chapters[-1].ending if chapters else None
     if problem := problems.find(subject):
         is_stale = (
             problem.reason == Reason.NODE_LOST and get(stored, "status", "phase") == "Running"
         )
         text = f"pod {name} keeps its last reported phase, Running" if is_stale else ""
-        ending = story.list_chapters(cluster)[-1].ending if event >= story.seen else None
         return _describe_problem(problem, text, ending)._replace(events=events)
     if stored is None:
         return Account(f"Pod {name} is gone" if last else f"No kubelet has pod {name}", "", events)
     own = [one for one in story.milestones if one.subject == subject and one.event <= event]
     restart = find_restart(own)
     fact = restart[0] if restart else find_result(None, App(stored, [stored], None))
-    return Account(to_upper(describe_fact(fact, subject)), events=events)
+    title = to_upper(describe_fact(fact, subject))
+    if ending and ending.subject == subject and ending.headline.rank is Rank.APP:
+        # The story ends with this pod's result, so only the ending's reason is new.
+        return Account(title, write_ending(ending).why, events, tells_ending=True)
+    return Account(title, events=events)
 
 
 def _describe_problem(problem: Problem, text: str, ending: Ending | None) -> Account:
@@ -104,6 +109,9 @@ def _describe_problem(problem: Problem, text: str, ending: Ending | None) -> Acc
     if problem.values.get("state") == "RunContainerError":
         # The ending has the runtime's error, or else its cause.
         title = split_title(title)[0]
+        if ending.subject == problem.subject:
+            why = write_ending(ending).why
+            return Account(title, why, is_failure=ending.is_failure, tells_ending=True)
     if root.subject.kind != "Pod" or root == problem.root_cause:
         details += list_evidence(ending)
     return Account(title, join_sentences(details), is_failure=ending.is_failure, tells_ending=True)

@@ -311,7 +311,7 @@ def _describe_life(
     data["container"] = choose_container(life["interior"], data["contact"], chosen)
     data["fields"] = command_fields.describe_fields(cluster, obj, data["container"], mask)
     if draft := options.get("draft"):
-        data |= {"draft": draft, "fields": draft["fields"], "explains": True}
+        data |= {"draft": draft, "fields": draft["fields"]}
     moving = [message["event"] for (message,) in data["sends"]]
     if data["contact"] and data["contact"]["travels"]:
         moving.append(data["contact"]["event"])
@@ -580,7 +580,8 @@ def _stage_state(life: PodLifecycle, name: str, at: str) -> str:
 def describe_frame(data: dict[str, Any]) -> Words:
     """Return the alt text and the tables."""
     if "draft" in data:
-        return replace(_describe_pod(data), sentence="", result=preview.describe_preview(data))
+        result = preview.describe_preview(data)
+        return replace(_describe_pod(data), sentence="", result=result, is_chosen=True)
     if "pods" not in data:
         return _describe_pod(data)
     overview = lives.describe_frame(data)
@@ -702,7 +703,11 @@ def give_account(view: View, cursor: Cursor) -> Account:
     if not pod and (node := str(view.options.get("node") or "")):
         pod = Topic(cluster, Cursor(event, 0)).find_pod_on(node)
         if not pod:
-            return Account(f"Node {node} has no pods")
+            # In a task, finding a broken node is the learner's job.
+            outage = (
+                "" if cluster.history.hides_causes else health.describe_node(cluster, cursor, node)
+            )
+            return Account(outage or f"Node {node} has no pods", is_failure=bool(outage))
     pod = pod or choose_pod(cluster, cursor)
     if not pod:
         pod = next(iter(lives.rank_pods(cluster.at(event=event), Outages(cluster, event))), "")
@@ -771,7 +776,6 @@ KIND = Kind(
     details=station.describe_selection,
     before=build_frame_before_step,
     component=Component(("kubelet", "runtime"), give_account, BYSTANDER.describe),
-    outage=health.describe_node,
     retell=list_chapters,
     opens_on_result=True,
     list_episodes=list_checked_change,

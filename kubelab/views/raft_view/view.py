@@ -35,7 +35,6 @@ from kubelab.views.core.drawing.picture import STACK_BELOW, Picture
 from kubelab.views.core.drawing.stand_ins import get_stand_in_name
 from kubelab.views.core.frames.account import Account, Component
 from kubelab.views.core.frames.words import Table, Words, plural
-from kubelab.views.core.inspection import health
 from kubelab.views.core.inspection.facts import HEAL
 from kubelab.views.core.kind import BY_CHAPTER, Side
 from kubelab.views.core.stepping import cursors
@@ -183,6 +182,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     experiment = get_desk(cluster).experiment
     if experiment is not None and cursor.event <= experiment.since:
         data["is_asking"] = True
+    if cursor.shows == CHAPTER:
+        data["is_chapter"] = True
     return data | {
         "flights": [
             {**one, "text": _get_label(one["verb"])}
@@ -196,7 +197,6 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "result_event": story.find_result(cluster),
         "was": _describe_members(cluster, cursor.since) if is_animated else None,
         "stand_in": get_stand_in_name(cluster, "raft", cursor.event),
-        "explains": True,
         "caption": caption and list(caption),
     }
 
@@ -399,6 +399,8 @@ def describe_frame(data: dict[str, Any]) -> Words:
     return Words(
         alt=alt,
         result=data["caption"] and Caption(*data["caption"]),
+        # A chapter that the user has stepped to is one message, which says who sent it and why.
+        is_chosen="is_chapter" in data,
         tables=(
             Table("Members", heads, rows),
             Table("Latest log entries", ("member", "entries"), logs),
@@ -508,13 +510,13 @@ def give_account(view: View, cursor: Cursor) -> Account:
     """Tell the result of the last request or fault, or else how the members stand."""
     cluster, chapter = view.cluster, cursor.chapter
     steps = tuple(one.id for one in story.list_recent_steps(cluster, cursor.event))
-    if chapter and cursor.is_ending:
-        return Account(chapter.title, chapter.why, steps, chapter.is_failure, tells_ending=True)
-    if cursor.event < len(cluster.trace):
+    ending = chapter.ending if chapter else None
+    if ending is None and cursor.event < len(cluster.trace):
         # Who leads is known only for the present.
         return Account(f"etcd is at revision {cursor.read_store(cluster).revision}")
     title, why, is_failure = story.conclude(cluster)
-    return Account(title, why, steps, is_failure)
+    # What the apps have come to is no news about Raft, unless they are broken.
+    return Account(title, why, steps, is_failure, not (ending and ending.has_breakage))
 
 
 KIND = Kind(
@@ -529,7 +531,6 @@ KIND = Kind(
     selection_controls=list_selection_controls,
     cut=split_by_line,
     retell=retell,
-    outage=health.describe_etcd,
     pace=motion.get_pace,
     sweep=sweeps.MEMBER_COUNT,
     before=build_frame_before_step,

@@ -15,10 +15,12 @@ from kubelab.explain.sentences import to_upper
 from kubelab.explain.story import find_story_span
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import Event
+from kubelab.sim.records.reason_names import Reason
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.frames.absence import Bystander
 from kubelab.views.core.frames.account import Account
 from kubelab.views.core.frames.words import plural
+from kubelab.views.core.inspection import health
 from kubelab.views.core.view import View
 from kubelab.views.scheduler_view import queue
 from kubelab.views.scheduler_view.replicas import is_active
@@ -37,6 +39,12 @@ def give_account(view: View, cursor: Cursor) -> Account:
     if waiting:
         pod = next((one for one in waiting if key_of(one) == cursor.pod), waiting[0])
         return _describe_waiting(view, cursor, pod)
+    # In a task, finding a broken scheduler is the learner's job.
+    outage = (
+        "" if view.cluster.history.hides_causes else health.describe_scheduler(view.cluster, cursor)
+    )
+    if outage:
+        return Account(outage, is_failure=True)
     attempts = [one for one in _list_attempts(view, cursor) if one.detail.get("node")]
     if attempts := [one for one in attempts if one.detail["pod"] == (wanted or one.detail["pod"])]:
         pods, nodes = ({one.detail[field] for one in attempts} for field in ("pod", "node"))
@@ -118,4 +126,7 @@ def _describe_waiting(view: View, cursor: Cursor, pod: Obj) -> Account:
         return Account(f"The scheduler has chosen {node} for pod {name}", events=(attempt.id,))
     why = describe_no_fit_at(cluster, pod, cursor.event).rstrip(".")
     title = f"The scheduler has found no node for pod {name}"
-    return Account(title, why and f"{to_upper(why)}.", (attempt.id,), is_failure=True)
+    ending = cursor.chapter.ending if cursor.chapter else None
+    root = ending.root_cause if ending else None
+    is_root = root is not None and root.reason == Reason.UNSCHEDULABLE
+    return Account(title, why and f"{to_upper(why)}.", (attempt.id,), True, tells_ending=is_root)

@@ -168,7 +168,7 @@ def _choose_pod(view: View, cursor: Cursor) -> str:
         return clicked if is_pod else _find_last_replica(cluster, cursor, clicked)
     start = find_story_span(cluster, cursor.event)[0]
     last = _choose_latest(view, cursor, start)
-    is_broken = health.describe_scheduler(cluster, cursor, {})
+    is_broken = health.describe_scheduler(cluster, cursor)
     if is_broken or not (key or last or topic.apps):
         waiting = [key_of(pod) for pod in store.list("Pod") if not get(pod, "spec", "nodeName")]
         since = find_previous_display(cluster, cursor.event)

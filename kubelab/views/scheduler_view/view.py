@@ -26,7 +26,6 @@ from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.chips import describe_chips
 from kubelab.views.core.frames.account import Component
 from kubelab.views.core.frames.words import Table, Words, plural
-from kubelab.views.core.inspection import health
 from kubelab.views.core.view import Kind, View
 from kubelab.views.scheduler_view import controls, decided, drawing, model, needs, play, queue
 from kubelab.views.scheduler_view.account import find_aside, give_account
@@ -213,6 +212,8 @@ def describe_frame(data: dict[str, Any]) -> Words:
             alt=alt + describe_chips(data["chips"]),
             sentence=data.get("sentence", ""),
             result=Caption(*data["outcome"]) if "outcome" in data else None,
+            # The frame is about the present, and not about the step that placed the earlier pod.
+            is_chosen="is_namesake" in data,
             tables=tuple(table for table in tables if table.rows),
         )
     if data["winner"]:
@@ -396,6 +397,5 @@ KIND = Kind(
     open_at=open_at,
     find_result=find_result,
     component=Component(("scheduler",), give_account, find_aside),
-    outage=health.describe_scheduler,
     explain_end=model.explain_end,
 )

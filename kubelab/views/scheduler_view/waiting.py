@@ -35,8 +35,7 @@ def describe_waiting(
     if shown.is_earlier:
         data["is_earlier"] = True
     if shown.is_namesake:
-        # The frame explains the present, and not the step that placed the earlier pod.
-        data["explains"] = True
+        data["is_namesake"] = True
         data["sentence"] = "The scheduler has seen only an earlier pod of this name."
     if shown.is_announced:
         # Its requests get no blocks in the nodes' bars, which would show where it fits.

@@ -282,7 +282,7 @@ def _list_rows(
     return rows, wrong
 
 
-def _summarize(origin: RuleOrigin) -> Caption:
+def summarize_rules(origin: RuleOrigin) -> Caption:
     name, node = f"Service {shorten(origin['key'])}", origin["node"]
     state = "cannot reach the API server" if origin["is_cut_off"] else "has not caught up"
     state = "is stopped" if origin["is_stopped"] else state
@@ -302,7 +302,7 @@ def _summarize(origin: RuleOrigin) -> Caption:
 
 def describe_rule_origin(origin: RuleOrigin, hint: str) -> Words:
     """Say where the rules send requests, and list everything that the picture shows."""
-    result = _summarize(origin)
+    result = summarize_rules(origin)
     rules, endpoints = (
         tuple((row["text"], row["note"], row["mark"]) for row in rows)
         for rows in (origin["rules"], origin["endpoints"])
@@ -320,4 +320,5 @@ def describe_rule_origin(origin: RuleOrigin, hint: str) -> Words:
         who="kube-proxy",
         tables=tuple(one for one in tables if one.rows),
         result=result._replace(why=join_sentences(result.why, hint)),
+        shows_state=True,
     )

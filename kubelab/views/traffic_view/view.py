@@ -19,7 +19,6 @@ from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import EMPTY, get, key_of
 from kubelab.api.references import CLIENT, NameOrObject
 from kubelab.explain.captions import Caption
-from kubelab.explain.chapters.chapter import STEP
 from kubelab.explain.index import index_of
 from kubelab.explain.past import find_object
 from kubelab.explain.records.actions import has_changes
@@ -247,14 +246,10 @@ def build_subject_frame(
     if origin is None:
         # A question about rules has no request to wait for, so it keeps them during other changes.
         if rules := read_question_rules(cluster, cursor, options):
-            return data | {"origin": rules, "explains": cursor.shows == STEP, "is_question": True}
+            return data | {"origin": rules, "is_question": True}
         return data
-    explains = cursor.shows == STEP
-    if cursor.chapter and cursor.is_ending:
-        # An ending that has found a failure says more than the rules do, unless they are at fault.
-        explains = origin["is_stale"] or not cursor.chapter.is_failure
     is_question = get_desk(cluster).experiment is not None
-    return data | {"origin": origin, "explains": explains, "is_question": is_question}
+    return data | {"origin": origin, "is_question": is_question}
 
 
 def draw(data: dict[str, Any], width: float) -> Picture:

@@ -269,14 +269,14 @@ class Run:
             page.select("tab", tab)
             self.require("agreement", not page.head["alert"], f"{tab}: {page.head['alert']}")
             self.require("looking", self.position.place == place, f"{tab} moves the position")
-            if pod and tab in ("scheduler", "node") and not page.head.get("outage"):
+            if pod and tab in ("scheduler", "node"):
                 frame = page.live.view.owner.frame
                 drawn = frame.get("pod")
                 agrees = drawn == pod
                 if tab == "scheduler" and self.position.cursor.is_ending and not agrees:
                     agrees = self.shows_last_replica(frame, pod)
                 self.require("agreement", agrees, f"{tab} shows {drawn} instead of {pod}")
-            if tab == "etcd" and not page.head.get("outage"):
+            if tab == "etcd":
                 self.check_key(place.subject)
         page.select("tab", "map")
         self.require("looking", take_shot(page) == shot, "the map differs after the other tabs")

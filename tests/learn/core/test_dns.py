@@ -115,7 +115,7 @@ def test_the_task_is_solved_by_the_slider_at_the_value_with_the_fewest_queries()
 def test_the_task_opens_on_a_name_and_its_check_tells_of_the_setting():
     task = learn.challenge("dns/fewer-queries", tab="dns", resume=False)
     page = Page(task.view)
-    assert page.head["sentence"]["text"].startswith("The name api.shop resolves to")
+    assert page.head["sentence"]["text"].startswith("CoreDNS has the address")
     page.select("tab", "map")
     assert page.head["sentence"]["text"].endswith("are Ready.")
     task.check()

@@ -55,7 +55,9 @@ def test_the_object_changes_one_step_before_the_record(page, command, title, mar
 
 def test_a_cluster_ip_stays_while_its_endpoints_change(page):
     type_line(page, "kubectl scale deployment api --replicas=0")
-    assert press(page, "finish")[1].startswith("The name api still resolves to 10.")
+    text = press(page, "finish")[1]
+    assert text.startswith("No DNS record has changed. The name api stands for 10.")
+    assert "can no longer reach Service api" in text
     assert (list_marks(page), list_marks(page, "endpoints/")) == ([""], ["gone", "gone"])
 
 

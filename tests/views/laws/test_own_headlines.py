@@ -66,9 +66,7 @@ def test_a_headline_rests_on_a_record_of_its_component_or_on_the_lack_of_one(sto
             if cursor.shows == STEP and cursor.focus:
                 assert belongs_to(c, component, c.trace[cursor.focus - 1]), (name, what)
             continue
-        # An outage of the component, or a picture with a sentence of its own, comes before that.
-        if not (view.state()["head"]["outage"] or view.frame.get("explains")):
-            assert what == f"{account.title}.", name
+        assert what == f"{account.title}.", name
         if not (account.events or account.is_failure):
             assert not list_work(c, name, view.position.story.start), (name, what)
         for event in (c.trace[number - 1] for number in account.events):

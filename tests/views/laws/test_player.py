@@ -101,6 +101,10 @@ class Buttons(Page):
         return self.press(reply.get("resume", "step")) if self.head["searching"] else self.headline
 
     @property
+    def sentence(self):
+        return self.head["sentence"]["text"]
+
+    @property
     def headline(self):
         return self.head["sentence"]["what"]
 
@@ -144,7 +148,7 @@ def test_step_back_end_replay_and_the_track_agree(scene):
     assert page.head["is_at_end"] or not is_finished, "a finished story offers Step through"
     first = page.replay() if page.head["is_at_end"] else page.step_to_end()
     # An unfinished story may open on a summary, which is no step.
-    taken = first if is_finished else first[1:]
+    taken, last_sentence = first if is_finished else first[1:], page.sentence
     page.go_back(taken)
 
     page.press("finish")
@@ -166,7 +170,8 @@ def test_step_back_end_replay_and_the_track_agree(scene):
     page = Buttons(open_view(scene))
     if is_finished:
         page.press("replay")
-    assert page.press("finish") == first[-1]
+    page.press("finish")
+    assert page.sentence == last_sentence, "the last Step and End say the same"
     page.go_back(steps)
 
 

@@ -84,14 +84,9 @@ def format_spans(spans: list[tuple[str, str]]) -> str:
     )
 
 
-def _get_dated_text(sentence: dict[str, str]) -> str:
-    """Return a sentence and, if it is about an earlier moment than the clock's, its age."""
-    return f"{sentence['text']} {sentence['age']}" if "age" in sentence else sentence["text"]
-
-
 def format_sentence(said: dict[str, Any]) -> str:
     """Format a sentence with its actor's name in bold, without repeating the name."""
-    who, text = said["who"], _get_dated_text(said)
+    who, text = said["who"], said["text"]
     if not who:
         return escape(text)
     rest = text.removeprefix(f"{who} ")
@@ -111,7 +106,7 @@ def render_text(state: dict[str, Any]) -> str:
     """Render the title, alt text, sentence and tables as plain text."""
     head = state["head"]
     lines = [f"{head['title']} · {format_status_line(head)}", head["alt"]]
-    lines.append(_get_dated_text(head["sentence"]))
+    lines.append(head["sentence"]["text"])
     lines += [f"- {text}" for text in _list_options(head)]
     for table in head["tables"]:
         lines += ["", table["caption"], *align_columns([table["columns"], *table["rows"]])]

@@ -1,7 +1,7 @@
 """What a component's view says about its own component, ahead of the cluster's story.
 
 Every `Kind` has to name its `Component`, or pass None if it shows the whole cluster. Between steps,
-`headline.py` leads with the component's account, and puts the story's ending or countdown second.
+`choice.py` leads with the component's account, and puts the story's ending or countdown second.
 """
 
 from __future__ import annotations
@@ -28,6 +28,7 @@ class Account(NamedTuple):
         events: The IDs of the events that the title rests on, or none if nothing has happened.
         is_failure: Whether the title tells of something that went wrong.
         tells_ending: Whether it already says what the story has come to.
+        tells_cause: Whether it already gives the root cause of what the story has broken.
     """
 
     title: str
@@ -35,21 +36,20 @@ class Account(NamedTuple):
     events: tuple[int, ...] = ()
     is_failure: bool = False
     tells_ending: bool = False
+    tells_cause: bool = False
 
     def add_story(self, title: str, cause: str = "", timing: str = "") -> str:
         """Return the second line: the account's reason, and then the story's own headline.
 
-        If there is no room for both, the story's `cause` gives way to the reason for something that
-        has happened, but not to the reason why nothing has. Its `timing` is never left out.
+        If there is no room for the story's `cause`, the reason why nothing has happened gives way.
         """
-        is_repeated = title.startswith(self.title) or self.title.startswith(title)
         if self.tells_ending:
             return join_sentences(self.why, timing)
-        why, story = self.why, "" if is_repeated else f"{title}."
-        cause = "" if cause in join_sentences(why, story) else cause
-        if why and cause and len(join_sentences(why, story, cause, timing)) > MAX_WHY_LENGTH:
-            why, cause = (why, "") if self.events or self.is_failure else ("", cause)
-        return join_sentences(why, story, cause, timing)
+        story = f"{title}.", "" if self.tells_cause else cause, timing
+        is_crowded = story[1] and len(join_sentences(self.why, *story)) > MAX_WHY_LENGTH
+        why = "" if is_crowded and not (self.events or self.is_failure) else self.why
+        # No sentence appears twice.
+        return join_sentences(*list(dict.fromkeys((f"{self.title}.", why, *story)))[1:])
 
 
 class Component(NamedTuple):

@@ -10,6 +10,7 @@ In the view of one component, all of that comes second, after the component's ow
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -40,7 +41,6 @@ from kubelab.explain.health.summary import Summary, summarize
 from kubelab.explain.readers.milestone_kinds import DETAIL
 from kubelab.explain.records.holds import describe_hold
 from kubelab.explain.records.load_counts import list_failure_periods
-from kubelab.explain.records.outages import find_last_link_change, list_faults_until
 from kubelab.explain.records.waits import DEADLINES, Wait, format_duration, list_pending_waits
 from kubelab.explain.sentences import join_sentences, split_title, to_lower, to_upper
 from kubelab.explain.story import Story, find_latest_start, find_story_span, get_story
@@ -72,11 +72,11 @@ FAILED = {"tone": "alarm"}
 
 
 class Headline(NamedTuple):
-    """A clause and its reason. `actor` is a component or controller, and `who` is its name."""
+    """A clause and its reason. `who` is the name of its actor, and `actor` the actor's color."""
 
     what: str
     why: str = ""
-    actor: str = ""
+    actor: str = "you"
     who: str = ""
     is_failure: bool = False
     # Only an ending has details, one on each line.
@@ -84,12 +84,29 @@ class Headline(NamedTuple):
     # The parts of `why` that remain if a component's account takes the headline.
     cause: str = ""
     timing: str = ""
+    # Whether it already says how the requests of the running loads fare.
+    tells_traffic: bool = False
+
+    @classmethod
+    def from_parts(cls, parts: Mapping[str, str]) -> Headline:
+        """Build a headline from a sentence that has been split into `what` and `why`."""
+        actor, who = parts.get("actor", "you"), parts.get("who", "")
+        return cls(parts["what"].removesuffix("."), parts["why"], actor, who, "tone" in parts)
+
+    def add(self, *sentences: str) -> Headline:
+        return self._replace(why=" ".join(filter(None, (self.why, *sentences))))
+
+    def by(self, component: str, who: str) -> Headline:
+        """Give the headline a component or a controller as its actor."""
+        actor = "controllers" if component in ACTORS else get_actor(component)
+        return self._replace(actor=actor, who=who if self.what.startswith(f"{who} ") else "")
 
     def to_sentence(self) -> dict[str, str]:
-        what = f"{self.what}."
+        # A question, or a sentence that ends in a quoted one, has its own punctuation.
+        what = self.what if self.what.endswith(("?", ".”")) else f"{self.what}."
         return {
-            "actor": "controllers" if self.actor in ACTORS else get_actor(self.actor),
-            "who": self.who if what.startswith(f"{self.who} ") else "",
+            "actor": self.actor,
+            "who": self.who,
             "what": what,
             "why": self.why,
             "text": f"{what} {self.why}".strip(),
@@ -132,7 +149,7 @@ def find_countdown(view: View) -> Wait | None:
     return find_wait(view) if is_at_wait or view.position.is_stepping else None
 
 
-def describe_moment(view: View, words: Words) -> dict[str, str]:
+def describe_moment(view: View, words: Words) -> Headline:
     """Describe the chapter that a view shows, or else the state of its component or cluster."""
     chapter, previous = _locate(view)
     account = _find_account(view, chapter)
@@ -147,7 +164,7 @@ def describe_moment(view: View, words: Words) -> dict[str, str]:
     if account and account.events and view.is_tab and not headline.is_failure:
         # The map's tab has the details of a success, and this one has enough controls.
         headline = headline._replace(details=None)
-    return (_lead_with(account, headline) if account else headline).to_sentence()
+    return lead_with(account, headline) if account else headline
 
 
 def find_account(view: View) -> Account | None:
@@ -195,26 +212,21 @@ def _find_account(view: View, chapter: Chapter | None) -> Account | None:
     return account or (component.aside(view) if component.aside else None)
 
 
-def _lead_with(account: Account, story: Headline) -> Headline:
-    if account.title == story.what and account.why in story.why:
-        return story
+def lead_with(account: Account, story: Headline) -> Headline:
     why = account.add_story(story.what, story.cause, story.timing)
     return Headline(account.title, why, is_failure=account.is_failure, details=story.details)
 
 
-def lead_step(view: View, sentence: dict[str, str]) -> dict[str, str]:
+def lead_step(view: View, step: Headline) -> Headline:
     """Put first that the story has passed a view's component by, if its step is from before."""
     component = view.kind.component
     account = component.aside(view) if component and component.aside else None
     if account is None:
-        return sentence
-    age = describe_age(view)
-    cause = sentence["why"].replace(age, "").strip() if "tone" in sentence else ""
-    if cause and not account.is_failure:
+        return step
+    if step.cause and not account.is_failure:
         # If there is room for only one reason, that of the failure matters more.
         account = account._replace(events=())
-    step = Headline(sentence["what"].removesuffix("."), cause=cause, timing=age)
-    return _lead_with(account, step).to_sentence()
+    return lead_with(account, step)
 
 
 def _describe_story(
@@ -225,7 +237,7 @@ def _describe_story(
         return headline._replace(cause=projection.describe_failure(chapter))
     if chapter and _is_at_ending(view, chapter):
         is_old = is_refusal(chapter) and has_looked_since(view)
-        return _describe_state(view, words, chapter) if is_old else _describe_ending(view, chapter)
+        return _describe_state(view, words, chapter) if is_old else describe_ending(view, chapter)
     if wait := find_countdown(view):
         return _describe_wait(view, wait)
     headline, wait = _describe_state(view, words, previous), find_wait(view)
@@ -270,10 +282,10 @@ def _describe_chapter(view: View, chapter: Chapter, words: Words) -> Headline:
         why = f"{why} {words.why}".strip()
     group = [one for one in chapter.milestones if one.key == chapter.milestones[0].key]
     actor, who = name_leader(group) if group else (chapter.actor, describe_actor(chapter.actor))
-    return Headline(chapter.title, why, actor, who, chapter.is_failure)
+    return Headline(chapter.title, why, is_failure=chapter.is_failure).by(actor, who)
 
 
-def _describe_ending(view: View, ending: Chapter) -> Headline:
+def describe_ending(view: View, ending: Chapter) -> Headline:
     timing = ""
     # A request sets no timer, so a countdown would be about an earlier action.
     is_response = ending.ending and ending.ending.headline.rank is Rank.RESPONSE
@@ -294,6 +306,7 @@ def _describe_ending(view: View, ending: Chapter) -> Headline:
         details="\n".join(list_details(ending.ending)) if ending.ending else None,
         cause=projection.describe_failure(ending),
         timing=timing,
+        tells_traffic=True,
     )
 
 
@@ -304,7 +317,7 @@ def _describe_wait(view: View, wait: Wait) -> Headline:
         troubles = _introduce(summary.describe_troubles(1))
     what = wait.describe(get_time_ns(view.cluster.trace, view.cursor))
     why = f"{wait.timer.why} {troubles}".strip()
-    return Headline(what, why, wait.actor, describe_actor(wait.actor))
+    return Headline(what, why).by(wait.actor, describe_actor(wait.actor))
 
 
 def _describe_state(view: View, words: Words, last: Chapter | None) -> Headline:
@@ -318,7 +331,9 @@ def _describe_state(view: View, words: Words, last: Chapter | None) -> Headline:
         traffic = None
     if traffic and is_own_outage(view.cursor.read_store(view.cluster), traffic, story.milestones):
         why = join_sentences([summary.describe_troubles(1)])
-        return Headline(describe_requests(traffic).rstrip("."), why, is_failure=True)
+        return Headline(
+            describe_requests(traffic).rstrip("."), why, is_failure=True, tells_traffic=True
+        )
     if words.explains_story and words.result and not (wait or is_over):
         return Headline(words.result.title, f"{describe_age(view)} {_introduce(troubles)}".strip())
     countdown = wait.describe(get_time_ns(view.cluster.trace, view.cursor)) if wait else ""
@@ -391,27 +406,12 @@ def _format_age(age_ns: int) -> str:
     return f"This was {format_duration(age_ns)} ago."
 
 
-def describe_later_failure(view: View) -> str:
-    """Tell a story's failed ending, with its cause, in a tab that stays on a decision."""
-    ending = view.player.shared.chapter
-    has_own_result = view.kind.action or view.desk.experiment or view.desk.clicked
-    if has_own_result or not (view.follows_story and ending and ending.kind == ENDING):
-        return ""
-    return (
-        f"{ending.title}. {projection.describe_failure(ending)}".strip()
-        if ending.is_failure
-        else ""
-    )
-
-
-def describe_later_fault(view: View) -> str:
-    """Name the last stop, start, partition or heal that the step in the picture precedes."""
-    cluster, cursor = view.cluster, view.cursor
-    stops = list_faults_until(cluster, cursor.event)
-    last = max((find_last_link_change(cluster, cursor.event), *stops[-1:]))
-    if not 0 < cursor.focus < last:
-        return ""
-    return f"After this step, {to_lower(cluster.tell(cluster.trace[last - 1]))}"
+def date_picture(view: View) -> str:
+    """Label a picture that shows a step of an earlier story."""
+    trace, cursor = view.cluster.trace, view.cursor
+    age_ns = get_time_ns(trace, cursor) - trace[cursor.focus - 1].ns
+    when = f"{format_duration(age_ns)} ago" if age_ns >= SECOND else "before that"
+    return f"The picture is from {when}."
 
 
 def build_track(view: View) -> dict[str, object]:

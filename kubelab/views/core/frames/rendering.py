@@ -124,10 +124,12 @@ class Renderer:
             frame = frame or view.frame
             picture, words = self.render(frame)
             picture.alt = words.alt
-            top = header.build_header(view, frame, words, has_causes=has_causes)
+            experiment = view.owner.desk.experiment
+            question = experiment.describe(view.owner) if experiment else {}
+            top = header.build_header(view, frame, words, question, has_causes=has_causes)
             with use_names_of(view.cluster):
                 top |= dispatch.describe_controls(view, frame, picture)
-            add_experiment(top, view.owner, words)
+            add_experiment(top, view.owner, question)
             if view.origin is not None:
                 changed = find_changed_keys(view.origin.picture(), picture)
                 top |= {"mode": "fork", "differs": keep_outermost(picture, changed)}

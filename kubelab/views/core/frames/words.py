@@ -92,6 +92,10 @@ class Words:
     explains_story: bool = False
     # Whether the picture has moved on since the step, so that the headline gives the step's age.
     tells_age: bool = False
+    # Whether the picture shows what the user has clicked, entered or stepped to.
+    is_chosen: bool = False
+    # Whether the picture shows the state at the cursor, however old the cursor's step is.
+    shows_state: bool = False
 
 
 plural = format_count

@@ -2,18 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get, labels_of, name_of
 from kubelab.explain.health.inference import is_ready
 from kubelab.explain.records.outages import Outages, list_faults_until
-from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.links import OUTSIDE, get_role
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.frames.words import plural
-
-Frame = Mapping[str, object]
 
 
 def is_starting(cluster: ClusterLike, cursor: Cursor) -> bool:
@@ -24,7 +19,7 @@ def is_starting(cluster: ClusterLike, cursor: Cursor) -> bool:
     return not list_faults_until(cluster, cursor.event)
 
 
-def describe_scheduler(cluster: ClusterLike, cursor: Cursor, frame: Frame) -> str:
+def describe_scheduler(cluster: ClusterLike, cursor: Cursor) -> str:
     outages = Outages(cluster, cursor.event)
     names = [name for name in cluster.world.components if get_role(name) == "scheduler"]
     running = [name for name in names if name not in outages.stopped]
@@ -40,22 +35,7 @@ def describe_scheduler(cluster: ClusterLike, cursor: Cursor, frame: Frame) -> st
     return f"The scheduler {state}, so {victims} cannot get a node"
 
 
-def describe_etcd(cluster: ClusterLike, cursor: Cursor, frame: Frame) -> str:
-    outages = Outages(cluster, cursor.event)
-    stopped = [name for name in outages.members if name in outages.stopped]
-    running = [name for name in outages.members if name not in stopped]
-    lonely = [name for name in running if not outages.has_quorum(name)]
-    if not (stopped or lonely):
-        return ""
-    if not running:
-        return "etcd is stopped, so nothing can be stored"
-    if lonely == running:
-        return "etcd has no quorum, so nothing can be stored"
-    names, state = (stopped, "stopped") if stopped else (lonely, "cut off")
-    return f"{join_names(names)} {'are' if names[1:] else 'is'} {state}, but etcd has a quorum"
-
-
-def describe_dns(cluster: ClusterLike, cursor: Cursor, frame: Frame) -> str:
+def describe_dns(cluster: ClusterLike, cursor: Cursor) -> str:
     stopped = Outages(cluster, cursor.event).stopped
     pods = cursor.read_store(cluster).list("Pod", "kube-system")
     servers = [pod for pod in pods if labels_of(pod).get("k8s-app") == "kube-dns"]
@@ -64,8 +44,8 @@ def describe_dns(cluster: ClusterLike, cursor: Cursor, frame: Frame) -> str:
     return f"CoreDNS has no {'working pod' if servers else 'pods'} to answer lookups"
 
 
-def describe_node(cluster: ClusterLike, cursor: Cursor, frame: Frame) -> str:
-    outages, node = Outages(cluster, cursor.event), str(frame["node"] or frame.get("bound") or "")
+def describe_node(cluster: ClusterLike, cursor: Cursor, node: str) -> str:
+    outages = Outages(cluster, cursor.event)
     if f"kernel/{node}" in outages.stopped:
         return f"{node} is powered off"
     for role, noun in (("kubelet", "kubelet"), ("runtime", "container runtime")):

@@ -48,7 +48,6 @@ class Player:
         python_by: The size that Python takes while the buttons step by chapter.
         size: The size of the latest move, in which the view is drawn.
         arrival: What the view shows, and the position that this stands for.
-        opening: The cursor at which the view was opened as a tab.
         pending: A long move that has paused, so that the page can show its progress.
         max_events: The number of events after which a move pauses. It is None for a call from
             Python, which has no budget either.
@@ -67,7 +66,6 @@ class Player:
         self.detour: Detour | None = None
         self.tour = Tour(view)
         self.arrival = Arrival(Cursor(0, 0))
-        self.opening: Cursor | None = None
         self.pending: Pending | None = None
         self.max_events: int | None = None
         self.is_fresh = self.is_between_steps = self.has_moved = False
@@ -402,7 +400,7 @@ class Player:
 
     def show_detour(self, detour: Detour) -> None:
         """Show a detour's stage. This does not move the position."""
-        self.detour, self.opening, self.has_moved = detour, None, True
+        self.detour, self.has_moved = detour, True
         self.arrival = Arrival(detour.cursor, self.position.cursor)
         self.view.alert = ""
 
@@ -438,7 +436,6 @@ class Player:
         self.catch_up()
         if not self._trail or self.shared != self.position.cursor:
             self.show_subject()
-        self.opening = self.view.cursor
 
     def show_subject(self) -> None:
         """Follow the position. A tab without a step there shows the chapter that it is in."""

@@ -40,7 +40,7 @@ def lead_with_account(view: View, chapter: Chapter) -> Chapter:
     if chapter.kind != ENDING:
         return chapter
     account = find_account(view, Cursor(chapter.end, 0, shows=STATE, chapter=chapter))
-    if account is None or (account.title == chapter.title and not account.why):
+    if account is None:
         return chapter
     why = account.add_story(chapter.title, describe_failure(chapter))
     return chapter._replace(title=account.title, why=why)
@@ -61,9 +61,9 @@ def find_account(view: View, cursor: Cursor) -> Account | None:
 
 def describe_failure(chapter: Chapter) -> str:
     """Return the cause of a chapter's failure, or an empty string if it tells of none."""
-    if not chapter.is_failure:
-        return ""
-    return describe_cause(chapter.ending) if chapter.ending else chapter.why
+    if chapter.ending:
+        return describe_cause(chapter.ending) if chapter.ending.has_breakage else ""
+    return chapter.why if chapter.is_failure else ""
 
 
 def find_index(

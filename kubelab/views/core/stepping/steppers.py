@@ -228,6 +228,9 @@ class StageStepper(_OwnStepper):
         if not self.tells_story:
             if not view.is_present and (chapters := self.locate()[0]):
                 return Arrival(self._at_stage(chapters[-1]), is_animated=False)
+            if view.is_tab and search.can_run_ahead(view.cluster):
+                # Settling alone would not wait for CoreDNS to reload its Corefile.
+                yield from search.run_story(view.cluster, lambda: False)
             return (yield from super().skip_to_end())
         has_own_subject = view.kind.action or view.options.get("pod")
         if view.desk.clicked and view.desk.clicked.kind == "Pod" and not has_own_subject:

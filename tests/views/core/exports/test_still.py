@@ -65,10 +65,10 @@ def test_who_acts_is_named_once() -> None:
     ("headline", "colored"),
     [
         (
-            Headline("The Job controller acts", "", "job", "The Job controller"),
+            Headline("The Job controller acts").by("job", "The Job controller"),
             {"Job controller": "controllers"},
         ),
-        (Headline("Blorp zigs", "", "kubelet/node-1", "Blorp"), {"Blorp": "kubelet"}),
+        (Headline("Blorp zigs").by("kubelet/node-1", "Blorp"), {"Blorp": "kubelet"}),
         (Headline("Blorp zigs, because it zags", is_failure=True), {"Blorp zigs": "alarm"}),
         (Headline("A pod named x fails"), {}),
         (Headline("scheduler is running"), {}),

@@ -13,7 +13,7 @@ KINDS = (views.scheduler, views.etcd, views.dns)
 ENDINGS = {
     views.scheduler: "The scheduler has bound the 3 pods of web to 3 nodes.",
     views.etcd: "You created 2 objects, and the components created 5 more.",
-    views.dns: "The name web resolves to 10.",
+    views.dns: "CoreDNS has the address 10.",
 }
 
 

@@ -119,7 +119,7 @@ def test_the_task_opens_on_a_name_and_its_check_tells_of_the_setting():
     page.select("tab", "map")
     assert page.head["sentence"]["text"].endswith("are Ready.")
     task.check()
-    assert "4 lines of output. The template's dnsConfig does not set ndots." in task.results[0]
+    assert "4 queries. The template's dnsConfig does not set ndots." in task.results[0]
 
 
 def test_a_resumed_task_shows_a_typed_command_but_not_the_wait_of_a_control(monkeypatch):

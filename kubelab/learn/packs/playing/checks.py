@@ -61,6 +61,7 @@ from kubelab.learn.packs.results.verdicts import (
 )
 from kubelab.network import podclient
 from kubelab.network.podclient import OUTSIDE
+from kubelab.sim.interface.plurals import format_count
 from kubelab.sim.kernel import SECOND, Event, World
 from kubelab.sim.links import is_user_client
 from kubelab.sim.records import internal_errors
@@ -627,7 +628,11 @@ def _check_kubectl(runner: Runner, spec: CheckSpec, _: InitialState) -> None:
             with suppress(ValueError):
                 observation = observations.name_fields(runner, command) or observation
         effect = observation if _EXEC.match(command) else ""
-        if effect and not status and (lines := len(out.splitlines())) > 2:
+        lines = len(out.splitlines())
+        if effect and not status and re.search(r" dig .*\+noall \+question [^+]*$", command):
+            # With these options, dig prints nothing but one line for each query.
+            effect = format_count(lines, "query")
+        elif effect and not status and lines > 2:
             effect = f"{lines} lines of output"
         if (
             not status

@@ -50,8 +50,8 @@ def _prepare_kernel() -> None:
         error = result.error_in_exec if result else None
         if "kubelab" not in sys.modules and isinstance(error, (NameError, UsageError)):
             sys.stderr.write(
-                "kubelab is not loaded yet. "
-                "Next: in a lesson, run the first code cell, and then this one.\n"
+                "kubelab is not loaded, because this kernel is new or has restarted. "
+                "Next: run the first code cell, and then this one.\n"
             )
 
     shell.events.register("pre_run_cell", on_cell_start)

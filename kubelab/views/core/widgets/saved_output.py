@@ -35,6 +35,11 @@ HIDE_DEAD_WIDGET = (
     ".jp-OutputArea-child:has(> * > .kubelab-still) + "
     ".jp-OutputArea-child:has(> .lm-Panel):not(:has(.kubelab-live)) { display: none }"
 )
+# Only an export keeps the advice folded. In JupyterLab, the reader can act on it.
+UNFOLD_ADVICE = (
+    ".jp-NotebookPanel .kubelab-still > details::details-content { content-visibility: visible }"
+    ".jp-NotebookPanel .kubelab-still > details > summary { display: block; cursor: auto }"
+)
 AFTER_RESTART = "If the kernel has restarted, run the cells above it first."
 # This suits a widget whose work comes back when its cell runs.
 RESUME_ADVICE = f"To continue, run this cell. {AFTER_RESTART}"
@@ -105,7 +110,8 @@ def advise_on_cluster(cluster: object, call: str = "{}.show()") -> str:
         return f"To start again, run this cell. {AFTER_RESTART}"
     return (
         f"To continue, run {call.format(names[0])} in a cell of its own. If the kernel has "
-        "restarted, the cluster is gone, so run the cells above and this one to start over."
+        "restarted, the cluster is gone. Run the cells above and this one to start over, or, if "
+        "you have saved the cluster, open its file with Cluster.open."
     )
 
 
@@ -114,7 +120,7 @@ class Still:
 
     `render` returns a new MIME bundle with `text/plain` and `text/html`. Any other entry, such as
     JSON data, is saved in the notebook too. `advice` tells the reader how to get the widget back.
-    It is folded, because the readers of an export have no kernel.
+    It is folded in an export, whose readers have no kernel.
     """
 
     def __init__(
@@ -169,6 +175,6 @@ class Still:
         html = (
             '<div class="kubelab-still">'
             f"<details><summary><i>Saved output</i></summary>{escape(self.advice)}</details>"
-            f"{data['text/html']}<style>{HIDE_DEAD_WIDGET}</style></div>"
+            f"{data['text/html']}<style>{HIDE_DEAD_WIDGET}{UNFOLD_ADVICE}</style></div>"
         )
         return {**data, "text/html": html}

@@ -50,6 +50,9 @@ TASK = re.compile(r'(?m)^challenge\("(.+?)"(?:, tab="(.+?)")?')
 REPORT = re.compile(r'report\("(.+?)"')
 SETUP = re.compile(r"^%load_ext ", re.MULTILINE)
 HEADING = re.compile(r"<h([23])>(.*?)</h\1>")
+SENTENCE = re.compile(r"[A-Z](?:`[^`\n]*`|.)*?(?:[.?](?:\*\*)?(?= )|$)", re.MULTILINE)
+# A recording offers only to answer and to step.
+LIVE_ACTION = re.compile(r"(?i)\b(?:click |drag |press \*\*(?!Step)|(?:type|enter) `)")
 LOCAL_LINK = re.compile(r'(<a href|<img src)="(?![a-z]+:)([^"#]+)(#[^"]*)?"')
 LESSONS = (*MAIN_LESSONS, LECTURE)
 DRILL_PAGE = f"play/#practice={DRILL}"
@@ -136,6 +139,15 @@ def _locate_lesson(lesson: str) -> tuple[str, str, str]:
     return "core", "", "Part one · Between lessons 2 and 3"
 
 
+def mention_live_button(text: str) -> str:
+    """Say how to get a live cluster, in the first sentence of some Markdown that needs one."""
+    for sentence in SENTENCE.finditer(text):
+        if LIVE_ACTION.search(sentence[0]):
+            start = sentence.start()
+            return f"{text[:start]}With **Try it live**, {text[start].lower()}{text[start + 1 :]}"
+    return text
+
+
 def _locate_notebook(file: str) -> str:
     return f"{{{{root}}}}course/lab/index.html?path={file}"
 
@@ -172,7 +184,12 @@ class LessonPage:
 
     def _render_cell(self, cell: Cell, index: int) -> str:
         if not cell.is_code:
-            return self._render_markdown(LAST_PICTURE.sub("", cell.source))
+            text = LAST_PICTURE.sub("", cell.source)
+            # The text just before the task is about the task, which has its own button.
+            is_about_experiment = any(
+                EXPERIMENT.match(one.source) for one in self.cells[max(index - 1, 0) :]
+            )
+            return self._render_markdown(mention_live_button(text) if is_about_experiment else text)
         if experiment := EXPERIMENT.match(cell.source):
             recording = self.recordings[experiment[1]]
             return self._render_new_files(recording.files) + render_player(recording)

@@ -9,7 +9,7 @@ longer be true at a later ending, the story ends with the waits.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from copy import copy
 from dataclasses import replace
@@ -32,6 +32,7 @@ from kubelab.learn.packs.results.predictions import record_choice, record_result
 from kubelab.learn.packs.results.progress import get_progress_store
 from kubelab.learn.packs.results.verdicts import fork_cluster
 from kubelab.learn.whatif import cell_script, setup_code
+from kubelab.learn.whatif.advice import Advice, list_moves
 from kubelab.learn.whatif.cell_text import CellCommand
 from kubelab.learn.whatif.files import is_question, read_files, read_script_files
 from kubelab.learn.whatif.subject import Options, choose_subject, rehearse_pod, rehearse_service
@@ -176,6 +177,7 @@ class QuestionExperiment:
         self.decided_ns = 0
         self.has_given_verdict = False
         self._verdict_event = 0
+        self._advice: Advice | None = None
         self.results: list[CommandResult] = []
         # The evidence and its time. Until the verdict, they are those of the fork that decided.
         self.evidence: list[Evidence] = []
@@ -309,7 +311,7 @@ class QuestionExperiment:
             raise Misuse(f"{self.item.id} cannot be run: {error}") from None
         self.decided_ns = self.evidence_ns = rehearsal.cluster.world.now
         self.results, self.evidence = list(rehearsal.done), rehearsal.evidence
-        self.has_given_verdict = False
+        self.has_given_verdict, self._advice = False, None
 
     def _holds_at_ending(self, rehearsal: Runner) -> bool:
         """Finish the story on the fork that has decided, and check that the answer is the same."""
@@ -343,18 +345,15 @@ class QuestionExperiment:
                 "options": texts,
                 "commands": self.commands,
             }
+        if self._has_moved_on(view):
+            return {}
         journal = get_journal(view.cluster)
         if journal.has_changes(self.end or self.start):
-            # After the verdict, changes are what the question suggests. An edited cell has none.
-            if self.has_given_verdict:
-                return {"suggestion": self.item.suggestion}
+            # An edited cell has no verdict to lose.
             if self.end is not None and not self.decided_ns:
                 return {}
             remedy = "Press Undo" if journal.done else "Open it again"
             return {"no_verdict": f"{CHANGED_NOTE} {remedy} to get it back."}
-        if self.has_given_verdict and self._shows_later_request(view):
-            # A verdict about a refusal must not stand below a read that has succeeded.
-            return {"suggestion": self.item.suggestion}
         if not self.decided_ns or not self._is_at_ending(view):
             return {}
         if len(self.answer) != 1:
@@ -371,6 +370,34 @@ class QuestionExperiment:
             "because": self._explain(),
             "suggestion": self.item.suggestion,
         }
+
+    def add_advice(
+        self, view: View, state: Mapping[str, object], *, is_preview: bool
+    ) -> Mapping[str, object]:
+        has_verdict = "answer" in state
+        if not (has_verdict or self._has_moved_on(view)):
+            return state
+        labels = [control.label for control in view.drawn_controls.values()]
+        self._advice = self._advice or Advice(self.item.suggestion, labels)
+        journal = get_journal(view.cluster)
+        later = list_moves(journal, self._verdict_event)
+        if not later and journal.has_changes(self.end or self.start):
+            # A cell has made the change, so the learner is not following the advice.
+            return {}
+        is_over = has_verdict or moves.is_over(view)
+        advice = self._advice.describe(later, labels, is_over=is_over, is_preview=is_preview)
+        # The verdict and its evidence are not true of a preview.
+        kept = {key: value for key, value in state.items() if key != "suggestion"}
+        return advice if is_preview else kept | advice
+
+    def _has_moved_on(self, view: View) -> bool:
+        """Check whether the learner has done something after the verdict that the picture shows."""
+        if not self.has_given_verdict:
+            return False
+        journal = get_journal(view.cluster)
+        if journal.has_changes(self.end or self.start) or self._shows_later_request(view):
+            return True
+        return any(move.is_shown for move in list_moves(journal, self._verdict_event))
 
     def _shows_later_request(self, view: View) -> bool:
         if not (view.kind.has_one_request and self._executed):

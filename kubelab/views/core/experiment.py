@@ -54,6 +54,11 @@ class Experiment(Protocol):
     def describe(self, view: View) -> dict[str, object]:
         """Return the question while it is open, the verdict at the ending, or why there is none."""
 
+    def add_advice(
+        self, view: View, state: Mapping[str, object], *, is_preview: bool
+    ) -> Mapping[str, object]:
+        """Fit the result of `describe` to the controls that have been drawn, and to a preview."""
+
 
 def get_open_experiment(view: View) -> Experiment | None:
     experiment = view.desk.experiment
@@ -64,7 +69,7 @@ def add_experiment(head: dict[str, Any], view: View, question: Mapping[str, obje
     """Add a question or its verdict to a header, and hide what would give the answer away."""
     if view.desk.experiment is None:
         return
-    head["experiment"] = question
+    head["experiment"] = view.desk.experiment.add_advice(view, question, is_preview=head["preview"])
     if head["console"] and view.desk.experiment.hides_output(view):
         head["console"]["output"] = ""
     if head["console"] and "options" in question and not head["preview"]:

@@ -215,8 +215,9 @@ def test_a_changed_cluster_gets_no_question_and_no_verdict_until_undo():
     page.ask("finish")
     verdict = page.head["experiment"]
     page.ask("type", kind="feed", text="start scheduler")
-    page.ask("finish")
     assert page.head["experiment"] == {"suggestion": verdict["suggestion"]}
+    page.ask("finish")
+    assert page.head["experiment"] == {"follow_up": "Do you have to scale again?"}
     page.ask("undo")
     assert page.head["experiment"] == verdict != {}
 

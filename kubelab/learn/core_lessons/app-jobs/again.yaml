@@ -24,4 +24,4 @@ options:
   when: {shows: 'Completed +0', count: 2}
   because: The Job already exists as the file describes it, so kubectl has nothing to change.
 conclusion: A finished Job never runs again, so another run needs a new Job.
-try: Type `kubectl delete job report`, and apply the file again.
+try: Type `kubectl delete job report`. Apply the file again.

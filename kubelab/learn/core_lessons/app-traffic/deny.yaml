@@ -28,4 +28,4 @@ options:
   when: {shows: Hello, lacks: deny-all}
   because: Both policies are stored. They cannot conflict, because each can only allow connections.
 conclusion: A pod's ingress policies add up, so none takes away what another allows.
-try: Type `kubectl delete networkpolicy allow-shop`, and send the request again.
+try: Type `kubectl delete networkpolicy allow-shop`. Send the request again.

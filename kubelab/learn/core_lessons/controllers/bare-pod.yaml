@@ -21,4 +21,4 @@ options:
   when: {shows: No resources}
   because: The pod has no owner, so no controller misses it. That is why apps run as Deployments.
 conclusion: Only a pod that a controller owns is replaced.
-try: Type `kubectl create deployment web --image=nginx`, press End, and delete its pod.
+try: Type `kubectl create deployment web --image=nginx`, press End, and type `kubectl delete pods -l app=web`.

@@ -28,4 +28,4 @@ options:
   when: {shows: NXDOMAIN}
   because: That would be an answer from CoreDNS, but the policy drops the query before it gets there.
 conclusion: A policy that limits outgoing traffic blocks DNS too, unless it allows port 53.
-try: Type `kubectl apply -f allow-dns.yaml`, and press Look up and then End.
+try: Type `kubectl apply -f allow-dns.yaml`. Press Look up, and then End.

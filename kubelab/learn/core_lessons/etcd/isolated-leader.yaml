@@ -28,4 +28,4 @@ options:
   when: {shows: 'red.*blue|blue.*red'}
   because: A member applies only committed entries, and those are the same on every member.
 conclusion: A write counts only once a quorum has stored it.
-try: Pick a follower under ⋯ › Members › Isolate a member…, and press Write and End. Does it succeed?
+try: Pick a follower under ⋯ › Members › Isolate a member…. Press Write, and then End. Does it succeed?

@@ -25,4 +25,4 @@ options:
   when: {shows: unhealthy, lacks: '\nred'}
   because: A write is confirmed only when a majority has stored it, so a surviving member has every one.
 conclusion: Three members survive the loss of any one, even the leader.
-try: Stop a second member under ⋯ › Members, and press Write and End.
+try: Stop a second member under ⋯ › Members. Press Write, and then End.

@@ -25,4 +25,4 @@ options:
   when: {shows: blue, lacks: green}
   because: That is true of a watch that names no revision. This one asked to start in the past.
 conclusion: A watch delivers every change since the revision that it names, in order.
-try: Choose ⋯ › Pause watch, write with Put…, and resume under ⋯ › Watch.
+try: Choose ⋯ › Pause watch. Write a value with Put…. Resume under ⋯ › Watch.

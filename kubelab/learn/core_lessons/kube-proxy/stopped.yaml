@@ -25,4 +25,4 @@ options:
   when: {shows: 'curl: \(28\)'}
   because: That would happen without any rules, but they stay in the kernel when kube-proxy stops.
 conclusion: Without kube-proxy, the rules keep working, but they are no longer updated.
-try: Type `kubectl delete pods -l app=web`, and press Send 100.
+try: Type `kubectl delete pods -l app=web`. Press Send 100.

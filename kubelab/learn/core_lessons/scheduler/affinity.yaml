@@ -25,4 +25,4 @@ options:
   when: {shows: 'to node-[23]'}
   because: Filters come first, so node-1 is out before the preference counts. The best of the other nodes wins.
 conclusion: A preference earns points, but no score makes up for a failed filter.
-try: Drag the CPU slider down to 1. Which node would win?
+try: Drag the CPU request slider down to 1. Which node would win?

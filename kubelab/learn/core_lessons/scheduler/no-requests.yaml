@@ -26,4 +26,4 @@ options:
   when: {shows: 'Node: +node-\d.*BestEffort'}
   because: A request of zero always fits. The pod may use whatever is idle, but is evicted first when memory runs short.
 conclusion: The scheduler counts only requests, so a pod without any fits on a full node.
-try: Drag the CPU slider up. Would the pod still fit?
+try: Drag the CPU request slider up. Would the pod still fit?

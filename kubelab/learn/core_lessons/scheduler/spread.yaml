@@ -23,4 +23,4 @@ options:
   when: {shows: 'web-3 [^\n]*Pending'}
   because: If any node passes the filters, the scheduler takes the best one, however low its score is.
 conclusion: The scheduler prefers to keep an app's pods apart, even on a fuller node.
-try: Drag the CPU slider up to 3. May two web pods share a node?
+try: Drag the CPU request slider up to 3. May two web pods share a node?

@@ -25,4 +25,4 @@ options:
   when: {shows: 'Running.*FailedScheduling'}
   because: Only a pod with a higher priority can displace another, and these pods are all equal.
 conclusion: A pod's requests must fit on a single node, or the pod stays Pending.
-try: Drag the CPU slider down. What is the largest request that fits?
+try: Drag the CPU request slider down. What is the largest request that fits?

@@ -24,4 +24,4 @@ options:
   when: {shows: to node-1}
   because: A node must pass every filter. Having the disk does not make up for lacking CPU.
 conclusion: A pod can run only where its volume can be reached.
-try: Drag the CPU slider down to 1. Does the pod get the emptiest node?
+try: Drag the CPU request slider down to 1. Does the pod get the emptiest node?

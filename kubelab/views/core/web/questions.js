@@ -136,11 +136,13 @@ export function createExperiment(root, send) {
     );
     return make("pre", {}, make("b", { text: `$ ${command}\n` }), ...rows);
   }
-  function buildVerdict({ answer, choice, because, suggestion, no_verdict: reason }) {
+  function buildVerdict({ answer, choice, because, suggestion, follow_up, no_verdict: reason }) {
     const paragraph = (name, text, ...first) =>
       make("p", { class: name }, ...first, ...renderInlineCode(text));
-    const next =
-      suggestion && paragraph("kl-suggestion", suggestion, make("b", { text: "Now try: " }));
+    // Once the steps are done, only the question about their result is left.
+    const next = suggestion
+      ? paragraph("kl-suggestion", suggestion, make("b", { text: "Now try: " }))
+      : follow_up && paragraph("kl-suggestion", follow_up);
     if (!answer) return [reason && make("p", { text: reason }), next].filter(Boolean);
     const lead = choice === answer ? "✓ You were right: " : "The answer: ";
     const title = make("b", { text: lead + answer, "data-right": String(choice === answer) });

@@ -135,6 +135,7 @@ class StandIn:
     journal = None
     history = SimpleNamespace(
         hidden_until=-1,
+        inputs=(),
         user_waits=(),
         action_starts=(),
         fork_points=(),

@@ -16,7 +16,7 @@ from urllib.parse import parse_qsl, unquote, unquote_plus
 from kubelab.api.client.client import Client
 from kubelab.api.client.operator import Operator
 from kubelab.api.objects import EMPTY, Obj, freeze, get
-from kubelab.api.rest import ADMIN, Request, Response
+from kubelab.api.rest import ADMIN, APPLY_PATCH, Request, Response
 from kubelab.sim.interface import arguments
 from kubelab.sim.kernel import Component, World
 from kubelab.sim.records.reasons import Subject
@@ -24,6 +24,7 @@ from kubelab.sim.records.reasons import Subject
 # Default headers for `Cluster.request`.
 # kubectl names its subcommand in this header.
 COMMAND_HEADER, DRAIN_COMMAND, RUN_COMMAND = "Kubectl-Command", "kubectl drain", "kubectl run"
+APPLY_COMMAND, CLIENT_SIDE_APPLY = "kubectl apply", "kubectl-client-side-apply"
 DEFAULT_HEADERS = {"User-Agent": "kubelab", "Accept": "application/json"}
 
 
@@ -49,6 +50,7 @@ class UserClient(Client):
         self.note(method=request.method, path=request.path)
         _note_target(self, request)
         _note_invocation(self, request)
+        _note_applier(self, request)
         if request.method != "GET" and not asks_to_store(request):
             self.note(stores_nothing=True)
         if refusal := request.headers.get(REFUSAL_HEADER):
@@ -379,6 +381,14 @@ def _note_invocation(you: UserClient, request: Request) -> None:
     if request.headers.get(COMMAND_HEADER) == RUN_COMMAND and request.method == "DELETE":
         # With `--rm`, the deletion ends the story of the pod, however long that has run.
         you.note(is_cleanup=True)
+
+
+def _note_applier(you: UserClient, request: Request) -> None:
+    """Record the field manager of an apply. If it finds no difference, it only reads."""
+    if request.headers.get("Content-Type") == APPLY_PATCH:
+        you.note(applier=str(request.query.get("fieldManager", "")))
+    elif request.headers.get(COMMAND_HEADER) == APPLY_COMMAND:
+        you.note(applier=CLIENT_SIDE_APPLY)
 
 
 def _note_target(you: UserClient, request: Request) -> None:

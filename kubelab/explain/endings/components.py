@@ -106,6 +106,10 @@ def _build_fault(story: Comparison, fault: Problem) -> Effect:
     rank = Rank.ASIDE if fault.reason == Reason.CORDONED else Rank.FAULT
     if fault.reason == Reason.DAMAGED and not story.now.problems.find_outage():
         rank = Rank.BLOCKED
+    if fault.reason == Reason.STALE_CACHE:
+        # No stored status can be trusted, so this comes before what became of any app. A restart
+        # takes more events than a trial on a fork may, but always fills the caches anew.
+        rank, facts = Rank.BLOCKED, [*facts, Fact("cause", {"reason": fault.remedy.rstrip(".")})]
     symptoms = story.now.problems.static_pod_problems.values()
     if fault.reason == Reason.EXPIRED and any(one.root == fault for one in symptoms):
         # The certificate matters more than the pod of the control plane that shows it.

@@ -130,6 +130,8 @@ def _was_under_way(story: Comparison, old: App, app: App) -> bool:
 def _iter_removals(story: Comparison) -> Iterator[Effect]:
     """Yield each namespace and app that is gone. A namespace stands for the apps in it."""
     gone = {key: app for key, app in story.before.apps.items() if not story.now.find(key)}
+    # After a restore, an app that etcd has lost runs on until the caches learn of it.
+    gone = {key: app for key, app in gone.items() if key not in story.now.problems.stale_objects}
     for subject in story.writes:
         if subject.kind == "Namespace" and not story.now.find(subject):
             inside = [gone.pop(one) for one in list(gone) if one.key.startswith(f"{subject.key}/")]

@@ -83,7 +83,7 @@ def find_undoing(cluster: ClusterLike, write: Event, key: str, until: int) -> Un
     before, written = (read_object(cluster, at, key) for at in (revision - 1, revision))
     if written is None or is_deleted(written):
         deleted = before or written
-        return deleted and _find_return(cluster, write, key, deleted, now)
+        return _find_return(cluster, write, key, deleted, now) if deleted else None
     current = read_object(cluster, now, key)
     if current is None:
         return _find_deletion(cluster, write, key, written, now)
@@ -199,7 +199,10 @@ def describe_undoing(
         return Caption(f"{who} has replaced the {nouns} that you deleted", advice)
     if undoing.reply is Reply.REPLACED:
         return Caption(f"{who} has replaced {name}", advice)
-    story = f"You deleted it at revision {written}, and {answered} is a new object."
+    # The advice matters more than the revisions, and there is no room for both.
+    story = (
+        "" if owner else f"You deleted it at revision {written}, and {answered} is a new object."
+    )
     return Caption(f"{who} has created {name} again", join_sentences(story, advice))
 
 

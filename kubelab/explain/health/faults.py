@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from copy import copy
 from typing import NamedTuple
 
@@ -25,6 +25,7 @@ from kubelab.sim.templates import format_subject
 COMPONENT = "component"
 REPLICATED_ROLES = {"scheduler", "controller-manager", "apiserver"}
 MAX_NAMED = 3
+PLURAL_ROLES = {"kubelet": "the kubelets", "kube-proxy": "kube-proxy", "coredns": "CoreDNS"}
 
 
 class Fault(NamedTuple):
@@ -159,6 +160,37 @@ def name_component(name: str, world: World) -> str:
     return f"{label[4:]} 1" if has_replicas and label.startswith("the ") else label
 
 
+def name_stale_components(components: Iterable[str], world: World) -> list[str]:
+    """Name the API server first, and the components of one role together."""
+    roles: dict[str, list[str]] = {}
+    for name in sorted(set(components), key=lambda one: (get_role(one) != "apiserver", one)):
+        roles.setdefault(get_role(name), []).append(name)
+    return [
+        PLURAL_ROLES[role]
+        if names[1:] and role in PLURAL_ROLES
+        else join_names(name_component(one, world) for one in names)
+        for role, names in roles.items()
+    ]
+
+
+def describe_stale_caches(outages: Outages) -> Fault | None:
+    """Say who still acts on the state from before a restore."""
+    components = sorted({one.component for one in outages.stale_objects})
+    if not components:
+        return None
+    servers = [one for one in components if one in outages.servers]
+    names = name_stale_components(servers or components, outages.cluster.world)
+    who = join_names([*names, *(["its watchers"] if servers and servers != components else [])])
+    verb = "cache" if components[1:] else "caches"
+    text = f"{who} still {verb} the state from before etcd's restore"
+    subject = Subject(COMPONENT, (servers or components)[0])
+    # A restarted API server makes its watchers list again, unless they are ahead of it.
+    ahead = {one.component for one in outages.stale_objects if one.is_ahead}
+    rest = ", and then its watchers" if servers and ahead - set(servers) else ""
+    remedy = f"Restart {join_names(names, len(names))}{rest}."
+    return Fault(subject, Reason.STALE_CACHE, text, remedy)
+
+
 def iter_faults(
     outages: Outages, stored: Stored | None, *, hides_causes: bool = False
 ) -> Iterator[Fault]:
@@ -181,6 +213,9 @@ def iter_faults(
         yield describe_stopped(down, outages)
     if any(outages.groups):
         yield describe_partition(outages, "the network is partitioned" if hides_causes else "")
+    stale = None if hides_causes else describe_stale_caches(outages)
+    if stale:
+        yield stale
     for key, reason in stored.moment.find_damage().items() if stored else ():
         text = f"the API server cannot serve {key}, because {reason}"
         yield Fault(Subject("Key", key), Reason.DAMAGED, text, "Correct or delete it with etcdctl.")
@@ -192,7 +227,8 @@ def iter_faults(
                 yield Fault(
                     Subject("Node", node), Reason.EXPIRED, text, values={"certificate": name}
                 )
-    for key, node in outages.list_unlisted_pods(pods):
+    # The pods that stale caches keep running are part of that fault.
+    for key, node in () if stale else outages.list_unlisted_pods(pods):
         text = f"pod {key.partition('/')[2]} runs on {node}, but the API does not list it there"
         yield Fault(Subject("Node", node), Reason.UNLISTED, text)
 

@@ -37,6 +37,7 @@ from kubelab.explain.records.origins import find_refused_request
 from kubelab.explain.records.outages import Outages
 from kubelab.explain.records.secrets import mask_secrets
 from kubelab.explain.records.settings import Settings
+from kubelab.explain.records.stale_caches import StaleObject
 from kubelab.explain.scheduling.obstacles import read_obstacles
 from kubelab.explain.scheduling.scene import get_owner
 from kubelab.explain.sentences import shorten_message
@@ -628,6 +629,8 @@ class Problems:
             return self.find_outage(get_role(subject.key))
         obj = find_subject(self.stored.moment, subject)
         if obj is None:
+            if stale := self._find_stale_cache(subject):
+                return stale
             kubelet = f"kubelet/{subject.key}"
             if subject.kind == "Node" and kubelet in self.cluster.world.components:
                 if kubelet not in self.outages.stopped and not self.find_outage(kubelet):
@@ -642,7 +645,32 @@ class Problems:
             return problem
         return self._classify_object(obj) if is_well_formed(obj) else None
 
+    @cached_property
+    def stale_objects(self) -> dict[Subject, StaleObject]:
+        """The objects about which some cache is wrong after a restore. A task has none."""
+        stale = () if self.hides_causes or not self.has_api else self.outages.stale_objects
+        return {one.subject: one for one in reversed(stale)}
+
+    def _find_stale_cache(self, subject: Subject, obj: Obj | None = None) -> Problem | None:
+        """Recognize an object on which the components do not act, whatever its status says."""
+        if not self.stale_objects or (obj and settings.is_static(obj)):
+            return None
+        # A Service's endpoints are as wrong as what is known about its pods.
+        pods = self.stored.list_pods(obj) if obj and subject.kind == "Service" else []
+        parts = (self.stale_objects.get(one) for one in (subject, *map(get_subject, pods)))
+        stale, fault = next(filter(None, parts), None), faults.describe_stale_caches(self.outages)
+        if stale is None or fault is None:
+            return None
+        state = "is in etcd, but the components do not know it"
+        if stale.cached:
+            place = "has another version in" if stale.stored else "is gone from"
+            state = f"{place} etcd, but the components act on their copies"
+        text = f"{name_subject(stale.subject)} {state}"
+        return build_problem(subject, Reason.NOT_CACHED, text, cause=_from_fault(fault))
+
     def _classify_object(self, obj: Obj) -> Problem | None:
+        if stale := self._find_stale_cache(get_subject(obj), obj):
+            return stale
         if obj["kind"] == "Pod" and settings.is_static(obj):
             if own := self.static_pod_problems.get(settings.get_pod_component(obj)):
                 return own

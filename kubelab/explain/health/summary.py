@@ -143,6 +143,8 @@ def _describe_status(problems: Problems, pod: Obj, problem: Problem) -> str:
                 if is_leaving
                 else f"running, but still reported as {status}"
             )
+    if status == "Running" and problem.reason == Reason.NOT_CACHED:
+        return "stored as Running but down" if problems.outages.is_down(pod) else "out of date"
     if status == "Running" and is_ready(pod):
         return "down" if problem.reason == Reason.NODE_LOST else "being restarted repeatedly"
     if status == "Running":

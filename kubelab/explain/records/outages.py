@@ -4,12 +4,21 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Iterable
+from functools import cached_property
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.etcd_events import Membership
-from kubelab.api.objects import Obj, get, key_of
+from kubelab.api.objects import Obj, get, key_of, uid_of
 from kubelab.explain.index import index_of
 from kubelab.explain.past import inspect_at
+from kubelab.explain.records.stale_caches import (
+    Cache,
+    Restore,
+    StaleObject,
+    copy_caches,
+    find_restore,
+    list_stale_objects,
+)
 from kubelab.node.runtime.cri.api import RUNNING
 from kubelab.node.runtime.host_shell import HOST
 from kubelab.sim.interface.plurals import get_natural_sort_key
@@ -76,6 +85,11 @@ def _list_running_pods(world: World) -> dict[str, set[str]]:
     }
 
 
+def _copy_memory(world: World) -> tuple[dict[str, set[str]], list[Cache]]:
+    """Read both at once, because a past event has to be replayed for each reader."""
+    return _list_running_pods(world), copy_caches(world)
+
+
 def _get_topic(event: Event) -> str:
     return "links" if event.target == "faults" and event.verb in ("partition", "heal") else ""
 
@@ -124,7 +138,6 @@ class Outages:
         trace, names = cluster.trace, cluster.world.components
         self.cluster = cluster
         self.event = event
-        self._running: dict[str, set[str]] | None = None
         number = find_last_link_change(cluster, event)
         self.groups: list[list[str]] = trace[number - 1].detail.get("groups", []) if number else []
         self.links = Links()
@@ -144,6 +157,41 @@ class Outages:
         self.stopped -= processes.keys() - {*listed, *self.unstarted}
         self.stopped.update(self.awaited)
         self.servers = [name for name in names if name.startswith("apiserver-")]
+
+    @cached_property
+    def restore(self) -> Restore | None:
+        return find_restore(self.cluster, self.event)
+
+    @cached_property
+    def _memory(self) -> tuple[dict[str, set[str]], list[Cache]]:
+        running, caches = inspect_at(self.cluster, self.event, _copy_memory)
+        return running, caches
+
+    @cached_property
+    def _running(self) -> dict[str, set[str]]:
+        if self.restore:
+            return self._memory[0]
+        running: dict[str, set[str]] = inspect_at(self.cluster, self.event, _list_running_pods)
+        return running
+
+    @cached_property
+    def stale_objects(self) -> list[StaleObject]:
+        """What the running components still believe from before a restore of etcd."""
+        if self.restore is None:
+            return []
+        return list_stale_objects(self.cluster, self.restore, self.event, self._memory[1])
+
+    @cached_property
+    def _upset_pods(self) -> set[str]:
+        """The pods that a restore has brought back or dropped, or that a cache is wrong about."""
+        if self.restore is None:
+            return set()
+        old, new = (
+            {(key_of(pod), uid_of(pod)) for pod in self.cluster.at(event=event).list("Pod")}
+            for event in (self.restore.event - 1, self.restore.event)
+        )
+        stale = {one.subject.key for one in self.stale_objects if one.subject.kind == "Pod"}
+        return stale | {key for key, _ in old ^ new}
 
     def list_reachable(self, name: str, others: list[str]) -> list[str]:
         """List those of some components that are running and that `name` can reach."""
@@ -180,17 +228,16 @@ class Outages:
     def observe_pod(self, pod: str, node: str, state: str, word: str) -> tuple[str, str, str]:
         """Return a pod's real state and status, and the stored status if it contradicts them."""
         unchanged = state, word, ""
-        if not (self.stopped or self.groups) or state == "stopped":
+        is_upset = pod in self._upset_pods
+        if not (self.stopped or self.groups or is_upset) or state == "stopped":
             return unchanged
         if f"kernel/{node}" in self.stopped:
             return unchanged if state == "leaving" else ("unknown", "node is off", "")
         is_blind = f"kubelet/{node}" in self.stopped or f"runtime/{node}" in self.stopped
         # A control plane that is down cannot store any status.
         is_blind |= bool(self.members) and not self.can_write(f"kubelet/{node}")
-        if not (is_blind or self.is_cut_off(node)):
+        if not (is_blind or is_upset or self.is_cut_off(node)):
             return unchanged
-        if self._running is None:
-            self._running = inspect_at(self.cluster, self.event, _list_running_pods)
         if pod not in self._running.get(node, ()) and pod not in self._running[HOLLOW]:
             is_stale = word == "Running" and node in self._running
             return ("failed", "not running", word) if is_stale else unchanged
@@ -206,7 +253,7 @@ class Outages:
         return self.correct_pod(key_of(pod), node, "ready", "Running")[0] != "ready"
 
     def list_unlisted_pods(self, pods: Iterable[Obj]) -> list[tuple[str, str]]:
-        """List the key and node of each pod that runs out of contact and is not among `pods`."""
+        """List the key and node of each pod that an outage or a restore leaves out of `pods`."""
         nodes = {
             name.partition("/")[2]
             for name in (*self.stopped, *self.links.groups)
@@ -218,12 +265,13 @@ class Outages:
             if f"kernel/{node}" not in self.stopped
             and (f"kubelet/{node}" in self.stopped or self.is_cut_off(node))
         ]
-        if not silent:
+        if not (silent or self._upset_pods):
             return []
-        if self._running is None:
-            self._running = inspect_at(self.cluster, self.event, _list_running_pods)
         listed = {(key_of(pod), get(pod, "spec", "nodeName")) for pod in pods}
         running = [(pod, node) for node in silent for pod in sorted(self._running.get(node, ()))]
+        for node, keys in sorted(self._running.items()):
+            if node not in (HOLLOW, *silent):
+                running += [(pod, node) for pod in sorted(keys & self._upset_pods)]
         return [one for one in running if one not in listed]
 
     def list_isolated(self) -> list[str]:

@@ -147,6 +147,8 @@ class Reason(StrEnum):
     EXPIRED = "expired"
     DAMAGED = "damaged"
     UNLISTED = "unlisted"
+    STALE_CACHE = "stale cache"
+    NOT_CACHED = "not cached"
     FAILING = "failing"
     REQUESTS_FAIL = "requests fail"
     LEFT_OVER = "left over"

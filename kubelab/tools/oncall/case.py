@@ -88,8 +88,15 @@ class Case:
         for obj in objects:
             if get_subject(obj) not in self._seen:
                 self._seen.add(get_subject(obj))
-                answers.append(self._add_root_cause(obj, self._diagnose(self, obj)))
+                answers.append(self._add_root_cause(obj, self._examine(obj)))
         return tuple(answers)
+
+    def _examine(self, obj: Obj) -> Answer:
+        problem = self.problems.find_for(obj) if self.problems.stale_objects else None
+        if problem and problem.root.reason == Reason.STALE_CACHE:
+            # Any test would only find symptoms, such as a port on which nothing listens.
+            return self.explain(format_about(obj), "StaleCache", problem)
+        return self._diagnose(self, obj)
 
     def _add_root_cause(self, obj: Obj, answer: Answer) -> Answer:
         """Take the cause of the object's own problem, or else the first that a test has found."""

@@ -14,6 +14,7 @@ from kubelab.explain.health.clues import (
     list_clues,
     list_near_bindings,
 )
+from kubelab.explain.health.faults import name_stale_components
 from kubelab.explain.health.problems import Problem, Problems
 from kubelab.explain.readers.transitions import (
     describe_memory_limit,
@@ -46,6 +47,10 @@ def _read_symptom(problems: Problems, root: Problem) -> list[str]:
     cluster = problems.cluster
     if root.setting:
         return []
+    if root.reason == Reason.STALE_CACHE:
+        stale = (one.component for one in problems.outages.stale_objects)
+        names = name_stale_components(stale, cluster.world)
+        return [f"a restore sends no watch events, so these differ from etcd: {', '.join(names)}"]
     if root.subject.kind == "component":
         return read_component(cluster, root.subject.key)
     if root.reason == Reason.NOT_READY and not root.cause:

@@ -2,7 +2,7 @@
 
 Every result is read from the store. The first of these that applies takes the headline: the
 database as a whole, a request that stored nothing, a key that outlasts its deletion, a write that
-a component has undone, and a count of the changed keys.
+a component has undone, the fields that an apply has kept, and a count of the changed keys.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ from kubelab.views.core.frames.headline import has_looked_since
 from kubelab.views.core.inspection.etcd_journal import REGISTRY, Entry, get_journal, is_visible
 from kubelab.views.core.stepping.verdicts import is_refusal
 from kubelab.views.core.view import View
-from kubelab.views.etcd_view import held_keys, maintenance, own_writes
+from kubelab.views.etcd_view import held_keys, maintenance, own_writes, restores
 from kubelab.views.etcd_view.heartbeats import describe_silence, find_unnoticed_node
 from kubelab.views.etcd_view.names import VERBS, name_key
 from kubelab.views.etcd_view.ownership import narrow_options
@@ -51,7 +51,7 @@ def give_account(view: View, cursor: Cursor) -> Account:
     account = maintenance.explain_latest_call(story, last)
     account = account or maintenance.explain_full_database(story)
     account = account or _explain_traffic(view, story, own)
-    account = account or maintenance.explain_restore(story, has_own_writes=bool(own))
+    account = account or restores.explain_restore(story, has_own_writes=bool(own))
     if not account and ending and is_refusal(ending) and has_looked_since(view):
         # The refusal would seem to be that of the later line.
         return Account(NOTHING_STORED)
@@ -91,7 +91,7 @@ def put_aside(view: View) -> Account | None:
     full = maintenance.explain_full_database(story)
     if full or cursor.focus in story.journal.maintenance:
         return full
-    return maintenance.explain_restore(story, has_own_writes=bool(own))
+    return restores.explain_restore(story, has_own_writes=bool(own))
 
 
 def _read_story(view: View, event: int) -> StoryKeys:
@@ -149,12 +149,14 @@ def explain_result(
     own_keys = dict.fromkeys(one.keys[0] for one in writes)
     account = account or held_keys.explain_held_key(story, own_keys, ending, is_own=True)
     if request and not writes:
+        account = account or own_writes.explain_kept_fields(story)
         account = account or own_writes.explain_no_change(story, request)
     account = account or held_keys.explain_leftovers(story, writes)
     account = account or own_writes.explain_undoing(story)
     if writes:
         account = account or held_keys.explain_release(story, writes[-1])
-    return account or held_keys.explain_held_key(story, story.keys, ending, is_own=False)
+    account = account or held_keys.explain_held_key(story, story.keys, ending, is_own=False)
+    return account or own_writes.explain_kept_fields(story)
 
 
 def _explain_obstacle(

@@ -8,6 +8,7 @@ from itertools import pairwise
 from kubelab.views.core.inspection.etcd_journal import Entry
 from kubelab.views.etcd_view.columns import find_drawn_cause
 from kubelab.views.etcd_view.story_keys import StoryKeys
+from kubelab.views.etcd_view.writes import find_cause
 
 # A write, and one that it has caused.
 Link = tuple[Entry, Entry]
@@ -18,12 +19,27 @@ class Chains:
 
     def __init__(self, story: StoryKeys, columns: Mapping[Entry, int]) -> None:
         self.story, self.columns = story, columns
+        # For each write, the next drawn one to its key.
+        self.successors: dict[Entry, Entry] = {}
+        latest: dict[str, Entry] = {}
+        for entry in sorted(columns):
+            if entry.keys[0] in latest:
+                self.successors[latest[entry.keys[0]]] = entry
+            latest[entry.keys[0]] = entry
 
     def _find_cause(self, entry: Entry) -> Entry | None:
         """Return the nearest cause in a column further left. A batch continues its own chain."""
         cause = find_drawn_cause(self.story, entry, self.columns)
         while cause and self.columns[cause] >= self.columns[entry]:
             cause = find_drawn_cause(self.story, cause, self.columns)
+        successor = self.successors.get(cause) if cause else None
+        if successor and successor < entry:
+            # A writer that has been woken by way of other writes acts on the newer value.
+            return (
+                cause
+                if cause == find_cause(self.story.cluster, self.story.journal, entry)
+                else None
+            )
         return cause
 
     def list_causes(self, entry: Entry) -> list[Link]:

@@ -212,7 +212,7 @@ class Laboratory:
     def _iter_slider(self) -> Iterator[Control]:
         frame = self.frame
         writes = [column["revision"] for column in frame["ribbon"] if column["verb"] == "write"]
-        if not writes or frame["since"] or "contents" in frame:
+        if not writes or frame["since"] or "contents" in frame or "restoration" in frame:
             return
         revision = frame["read"]["revision"] if "read" in frame else writes[-1]
         if frame["first_revision"]:
@@ -286,7 +286,7 @@ def list_controls(view: View, frame: dict[str, Any]) -> list[Control]:
     )
     at = "scope", measure_text(describe_scope(frame, view.width), 13) + 8, 0
     link = partial(Control, style="link", at=at)
-    if "contents" in frame:
+    if "contents" in frame or "restoration" in frame:
         back = partial(_close_contents, root=frame["total"]["key"])
         return [*controls, link("story-keys", "Show all writes", apply=back)]
     return [*controls, link("all-keys", "What is in etcd?", apply=_show_contents)]

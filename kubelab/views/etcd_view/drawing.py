@@ -56,6 +56,7 @@ from kubelab.views.etcd_view.history import Cell, Row
 from kubelab.views.etcd_view.model import split_key
 from kubelab.views.etcd_view.panel import add_link, add_panel
 from kubelab.views.etcd_view.prefixes import add_contents
+from kubelab.views.etcd_view.restores import add_restoration
 from kubelab.views.etcd_view.wakes import SENDERS, Watching, add_own_watch, find_own_watch
 from kubelab.views.etcd_view.whole_value import add_whole_value
 
@@ -71,10 +72,15 @@ def draw(data: dict[str, Any], width: float) -> Picture:
     facts = data["count_source"], data["total"], constant(data["owner"] or data["prefix"])
     if "contents" in data:
         facts = (data["contents"]["total"], *facts[1:])
+    if "restoration" in data:
+        facts = (constant(len(data["restoration"]["keys"])), *facts[1:])
     scope = draw_text(0, 18, describe_scope(data, width), fill="muted")
     picture.add("scope", 0, 26 * grid.is_stacked, scope, facts=facts)
     if "contents" in data:
         add_contents(picture, data["contents"], grid.top + 4)
+        return picture
+    if "restoration" in data:
+        add_restoration(picture, data["restoration"], grid.top)
         return picture
     if data["whole_value"]:
         add_whole_value(picture, data["whole_value"], grid.top + 4)
@@ -123,6 +129,8 @@ def describe_scope(data: dict[str, Any], width: float) -> str:
     """Say which keys the view follows, and how many of all keys these are."""
     if "contents" in data:
         return f"All {plural(data['contents']['total']['value'], 'key')}"
+    if "restoration" in data:
+        return f"{plural(len(data['restoration']['keys']), 'key')} changed"
     total = plural(data["total"]["value"], "key")
     if data["silence"] and data["is_story"] and not data["history"]["by_writer"]:
         return "The node's last writes"

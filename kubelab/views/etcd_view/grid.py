@@ -148,10 +148,14 @@ class Grid:
         everything, last = range(len(widths)), self.history["last"]
         if self._measure_rest(widths, everything) >= 0:
             return everything
-        shown = {last}
+        shown = {last, *[at for at in self.history["wanted"] if at != last][:1]}
+        # On a phone, the write and its nearest link get narrower to make room for a third pager.
+        lack = min(self._measure_rest(widths, shown), 0) / len(shown)
+        for at in shown:
+            widths[at] += lack
         for columns in (self.history["wanted"], sorted(everything, key=lambda at: abs(at - last))):
             for at in columns:
-                if self._measure_rest(widths, {*shown, at}) < 0:
+                if at not in shown and self._measure_rest(widths, {*shown, at}) < 0:
                     break
                 shown.add(at)
         return shown

@@ -347,7 +347,10 @@ class HistoryBuilder:
             return [], None
         chains = Chains(self.story, {entry: place[1] for entry, (place, _) in homes.items()})
         causes, effects = chains.list_causes(anchor[0]), chains.list_effects(anchor[0])
-        origin = self._find_undone(anchor[0], homes)
+        # The chain can also have begun with an undoing.
+        answers = (anchor[0], *(cause for cause, _ in causes[-1:]))
+        answer = next((one for one in answers if self._find_undone(one, homes)), anchor[0])
+        origin = self._find_undone(answer, homes)
         is_unprompted = origin is not None and all(cause != origin for cause, _ in causes)
         if origin:
             # What the undone write had set off matters as much as what its undoing does.
@@ -366,9 +369,9 @@ class HistoryBuilder:
         shown.update(homes[one] for one in joined.values())
         if not (origin and is_unprompted):
             return arrows, None
-        start, end = (self.cluster.trace[one.event - 1].ns for one in (origin, anchor[0]))
+        start, end = (self.cluster.trace[one.event - 1].ns for one in (origin, answer))
         delay = f"{format_duration(end - start)} later" if end - start >= SECOND else ""
-        ends = [indexes[homes[one][0]] for one in (origin, anchor[0])]
+        ends = [indexes[homes[one][0]] for one in (origin, answer)]
         return arrows, Reaction(ends=ends, delay=delay)
 
     def _find_undone(self, answer: Entry, homes: dict[Entry, tuple[Place, Write]]) -> Entry | None:

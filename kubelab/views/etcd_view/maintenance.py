@@ -10,14 +10,11 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.amounts import format_size
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.records.actions import USER_CLIENTS
-from kubelab.explain.story import find_previous_display
-from kubelab.sim.interface.plurals import format_count, join_names
 from kubelab.sim.kernel import Event
 from kubelab.views.core.drawing.evidence import Fact, cite
 from kubelab.views.core.frames.account import Account
-from kubelab.views.core.inspection.etcd_journal import NOISE, Entry, get_journal
-from kubelab.views.etcd_view.names import name_key
-from kubelab.views.etcd_view.story_keys import StoryKeys, rank_key
+from kubelab.views.core.inspection.etcd_journal import Entry
+from kubelab.views.etcd_view.story_keys import StoryKeys
 from kubelab.views.etcd_view.watchers import describe_expiry
 
 DISARM = "The NOSPACE alarm blocks writes until you run etcdctl alarm disarm."
@@ -171,47 +168,3 @@ def _explain_expired_watch(cluster: ClusterLike, event: int) -> Account:
         title, source = "Your watch gets 410 Gone", "the API server's cache has no changes"
     why = f"It {start}, but {source} before {expiry['oldest']}. List again, and watch from there."
     return Account(f"{title}, because its revision is too old", why, (event,), True, True)
-
-
-def explain_restore(story: StoryKeys, has_own_writes: bool) -> Account | None:
-    """Say what the store has lost by being replaced, if the user has not seen that yet."""
-    cluster, journal = story.cluster, get_journal(story.cluster)
-    event = _find_last(journal.restores, story.event)
-    since = find_previous_display(cluster, story.event)
-    unpacking = _find_last(journal.unpackings, story.event)
-    if unpacking > max(event, since) and not has_own_writes:
-        folder = cluster.trace[unpacking - 1].detail["unpacked_snapshot"]
-        title = f"etcd has not loaded the snapshot, which is only unpacked in {folder}"
-        why = "A member reads its data directory when it starts, so it has to restart on that one."
-        return Account(title, why, tells_ending=True)
-    # After a restore, the user often restarts components, each of which begins a story.
-    if event <= max(since, cluster.trace.begins + 1) or has_own_writes:
-        return None
-    before, after = cluster.at(event=event - 1), cluster.at(event=event)
-    old, new = (
-        {kv.key.decode("utf-8", "replace"): kv.mod_revision for kv in one.keys("")}
-        for one in (before, after)
-    )
-    if not new:
-        title = (
-            f"etcd has started over with an empty store, and lost {format_count(len(old), 'key')}"
-        )
-        why = "Its data directory had no database."
-        return Account(title, why, (event,), is_failure=True)
-    changed = [key for key in {**old, **new} if old.get(key) != new.get(key)]
-    changed = [key for key in changed if not key.startswith(NOISE) and "/kube-system/" not in key]
-    changed.sort(key=lambda key: (journal.find_kind(key) == "Node", rank_key(key)))
-    current = {kv.key.decode("utf-8", "replace") for kv in cluster.at(event=story.event).keys("")}
-    groups = {
-        "Lost": [key for key in changed if key not in new and key not in current],
-        "Back": [key for key in changed if key not in old and key in current],
-        "Set back": [key for key in changed if key in old and key in new and key in current],
-    }
-    lists = (
-        f"{label}: {join_names([name_key(journal, key) for key in keys], 2)}."
-        for label, keys in groups.items()
-        if keys
-    )
-    title = f"etcd has been restored from a snapshot, at revision {after.revision}"
-    why = f"It was at {before.revision}, and every write since the snapshot is undone."
-    return Account(title, join_sentences(why, *lists), (event,))

@@ -49,6 +49,7 @@ from kubelab.views.etcd_view.subjects import (
     REJECTIONS,
     Chain,
     Inventory,
+    Restored,
     Revisions,
     Scene,
     Subject,
@@ -140,6 +141,11 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
     if isinstance(subject, Inventory):
         data["contents"] = count_keys(scene.journal, stored, data["revision"])
         data["history"] = builder.arrange_revisions([], [])
+    elif isinstance(subject, Restored):
+        data["restoration"], data["history"] = (
+            subject.restoration,
+            builder.arrange_revisions([], []),
+        )
     elif scene.browsing.writer:
         data["history"] = builder.arrange_key(cursor)
     elif isinstance(subject, Chain):
@@ -162,6 +168,17 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         if data["silence"]:
             _label_stored_status(data["history"], data["silence"])
     data["rows"] = _describe_rows(scene.story, scene.event, data, stored)
+    data["kept"] = [
+        {
+            "key": key,
+            "revision": apply.request.revision,
+            "name": one.name,
+            "path": one.path,
+            "manager": one.manager,
+        }
+        for apply, key, fields in scene.story.kept_fields
+        for one in fields
+    ]
     shows_value = scene.browsing.shows_value
     data["whole_value"] = _describe_whole_value(cluster, data) if shows_value else None
     return data

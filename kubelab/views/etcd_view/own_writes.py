@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from kubelab.explain.captions import join_sentences
 from kubelab.explain.chapters.chapter import Chapter
+from kubelab.explain.endings.kept_fields import describe_kept_fields
 from kubelab.explain.endings.record import Fate
 from kubelab.explain.endings.undoings import Reply, describe_undoing
 from kubelab.explain.past import read_key_at
@@ -72,3 +73,14 @@ def explain_undoing(story: StoryKeys) -> Account | None:
     goes_on = first.is_partial or (is_return and kind == "Pod")
     events = first.write.id, first.answer.id
     return Account(caption.title, caption.why, events, tells_ending=not goes_on)
+
+
+def explain_kept_fields(story: StoryKeys) -> Account | None:
+    """Name the fields that an apply has left in an object, although its manifest lacks them."""
+    if not story.kept_fields:
+        return None
+    (apply, key, fields), *others = story.kept_fields
+    caption = describe_kept_fields(apply, fields, sum(len(one) for _, _, one in others))
+    writes = (one for one in story.writes.get(key, ()) if one.revision == apply.request.revision)
+    events = tuple(one.event for one in writes if one.event > apply.request.events[0])
+    return Account(caption.title, caption.why, events, tells_ending=not events)

@@ -8,6 +8,7 @@ from typing import Any, NamedTuple, cast
 
 from kubelab.api.helpers.amounts import format_size
 from kubelab.explain.sentences import to_lower
+from kubelab.sim.interface.plurals import join_names
 from kubelab.views.core.drawing.diagram import (
     draw_label,
     draw_panel,
@@ -138,7 +139,8 @@ def _add_size(picture: Picture, size: FileSize, top: float, room: float) -> None
 
 def _add_diff(picture: Picture, content: Content, top: float, room: float, height: float) -> int:
     """Draw as much of the diff as fits, and return the number of fields that are left out."""
-    lines, count = fit_diff(content.fields, count_columns(room) - 2, int(height // LINE_HEIGHT))
+    rows = int(height // LINE_HEIGHT) - len(content.lines)
+    lines, count = fit_diff(content.fields, count_columns(room) - 2, rows)
     if content.title.startswith(SECRETS):
         lines = [_explain_encoding(line) for line in lines]
     lines += content.lines
@@ -153,7 +155,7 @@ def _add_diff(picture: Picture, content: Content, top: float, room: float, heigh
         picture.put(key, PADDING, y, room, LINE_HEIGHT, body, facts=tuple(line.facts))
 
     # A comparison has no footer, so its keys get that room too.
-    box = PADDING, top, room, height + 20 * bool(content.lines)
+    box = PADDING, top, room, height + 20 * (bool(content.lines) and not content.fields)
     add_scrolling_list(
         picture, "more", box, count=len(lines), row_height=LINE_HEIGHT, add_row=add_line
     )
@@ -354,6 +356,7 @@ def _describe_write(data: dict[str, Any]) -> Content:
         current["key"],
         " · ".join(notes),
         facts,
+        _list_kept(data),
         verdict=verdict,
         passed=passed,
         fields=data["fields"][: value["lead_count"] or None],
@@ -362,6 +365,18 @@ def _describe_write(data: dict[str, Any]) -> Content:
         is_diff=bool(current["source"] or is_stale),
         is_write=True,
     )
+
+
+def _list_kept(data: dict[str, Any]) -> list[Line]:
+    """Add a comment to an apply's diff, with the fields that it has left alone."""
+    current = data["current"]
+    kept = [
+        one
+        for one in data["kept"]
+        if (one["key"], one["revision"]) == (current["key"], current["revision"])
+    ]
+    text = f"# kept: {join_names([one['name'] for one in kept], 2)}" if kept else ""
+    return [Line("kept", "", text, [constant(text)])] if kept else []
 
 
 def _describe_guard(data: dict[str, Any]) -> tuple[str, bool | None]:

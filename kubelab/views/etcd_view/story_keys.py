@@ -10,6 +10,7 @@ from typing import NamedTuple, TypedDict
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.chapters.chapter import STATE
 from kubelab.explain.cut import Cut
+from kubelab.explain.endings.kept_fields import Apply, KeptField, list_applies, list_kept_fields
 from kubelab.explain.endings.undoings import Undoing, find_undoing
 from kubelab.explain.past import read_key_at
 from kubelab.explain.readers.stored_fields import diff_fields
@@ -184,6 +185,17 @@ class StoryKeys:
             last = next(filter(self.is_by_user, reversed(self.writes[key])))
             undoings[key] = find_undoing(self.cluster, trace[last.event - 1], key, self.event)
         return undoings
+
+    @cached_property
+    def kept_fields(self) -> list[tuple[Apply, str, list[KeptField]]]:
+        """The story's applies that have left some fields alone, each with its key."""
+        kept = []
+        for apply in list_applies(self.cluster, self.start, self.event):
+            key = self.find_requested_key(apply.request)
+            if key and is_visible(key, self.options):
+                if fields := list_kept_fields(self.cluster, apply, key, self.event):
+                    kept.append((apply, key, fields))
+        return kept
 
     @cached_property
     def _answers(self) -> set[int]:

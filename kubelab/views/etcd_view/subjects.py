@@ -1,4 +1,4 @@
-"""Decide what the picture is about. `choose_subject` returns one of three layouts."""
+"""Decide what the picture is about. `choose_subject` returns one of four layouts."""
 
 from __future__ import annotations
 
@@ -22,6 +22,7 @@ from kubelab.views.etcd_view.heartbeats import SilentNode, find_silent_node, fin
 from kubelab.views.etcd_view.history import MAX_REVISIONS, Write
 from kubelab.views.etcd_view.own_writes import find_unchanged_key
 from kubelab.views.etcd_view.ownership import narrow_options
+from kubelab.views.etcd_view.restores import Restoration, find_restoration
 from kubelab.views.etcd_view.story_keys import StoryKeys, is_default_scope
 from kubelab.views.etcd_view.summaries import find_actor, name_writer
 from kubelab.views.etcd_view.woken import read_update
@@ -37,6 +38,13 @@ CHAIN_KINDS = (*WORKLOAD_KINDS, "ReplicationController", "Service")
 class Inventory(NamedTuple):
     """What etcd contains, by kind."""
 
+    step: None = None
+
+
+class Restored(NamedTuple):
+    """The keys that a restore has changed, which no write has."""
+
+    restoration: Restoration
     step: None = None
 
 
@@ -57,7 +65,7 @@ class Revisions(NamedTuple):
     key: str = ""
 
 
-Subject = Inventory | Chain | Revisions
+Subject = Inventory | Restored | Chain | Revisions
 
 
 class Scene:
@@ -194,11 +202,23 @@ def choose_subject(scene: Scene) -> Subject:
     if not is_default_scope(scene.options):
         return _choose_latest_writes(scene)
     own = story.list_own(scene.cut)
+    if not own and (restoration := _find_restoration(scene)):
+        return Restored(restoration)
     if not (own or story.keys):
         return _choose_without_writes(scene)
     if own and not (story.has_component_writes() or _expects_chain(scene)):
         return _choose_own_writes(scene, own)
     return _choose_chain(scene, own)
+
+
+def _find_restoration(scene: Scene) -> Restoration | None:
+    """Return a restore that has changed some keys, unless the user is looking at something else."""
+    is_open = scene.opened or scene.read or scene.clicked or scene.options.get("owner")
+    is_compared = get_desk(scene.cluster).since is not None
+    if scene.is_stepping or is_open or is_compared or scene.browsing.shows_contents is False:
+        return None
+    restoration = find_restoration(scene.story)
+    return restoration if restoration and restoration["keys"] else None
 
 
 def _expects_chain(scene: Scene) -> bool:

@@ -29,6 +29,7 @@ from kubelab.views.etcd_view.account import describe_inventory, give_account, pu
 from kubelab.views.etcd_view.browsing import BACK, KEY_HISTORY, get_browsing
 from kubelab.views.etcd_view.episodes import list_episodes
 from kubelab.views.etcd_view.prefixes import Contents
+from kubelab.views.etcd_view.restores import describe_caches
 from kubelab.views.etcd_view.story_keys import Opened
 from kubelab.views.etcd_view.subjects import OUT_OF_SCOPE, STORES_NOTHING
 from kubelab.views.etcd_view.summaries import ALLOCATION_KEYS, find_actor, name_writer
@@ -219,6 +220,13 @@ def _list_tables(data: dict[str, Any]) -> tuple[Table, ...]:
         ("Fields changed", "field", "old", "new"): [
             (row["path"], row["old"], row["new"]) for row in changed
         ],
+        ("Fields that apply has kept", "key", "field", "set with"): [
+            (one["key"], one["path"], one["manager"]) for one in data["kept"]
+        ],
+        ("Keys that the restore has changed", "key", "change", "stale in"): [
+            (one["key"], one["change"], ", ".join(one["stale"]) or "–")
+            for one in data.get("restoration", {}).get("keys", ())
+        ],
         ("Watchers", "watcher", "this revision", "not seen yet"): [
             (row["label"], row["state"], ", ".join(map(str, row["missed"])) or "–")
             for row in data["readers"]
@@ -244,6 +252,8 @@ def _describe_frame(data: dict[str, Any]) -> Words:
         return words
     alt = f"etcd at revision {data['revision']} with {plural(data['count'], 'key')}."
     alt += _describe_current(data)
+    if restoration := data.get("restoration"):
+        alt += f" {describe_caches(restoration)}"
     readers = (row for row in data["readers"] if row["missed"])
     if behind := [row["label"] + " (stopped)" * row["stopped"] for row in readers]:
         alt += f" Behind: {join_names(behind)}."

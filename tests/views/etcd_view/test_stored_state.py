@@ -162,4 +162,9 @@ def test_a_restore_takes_effect_only_when_etcd_runs_on_it():
         f"""ssh control-plane "sed -i 's#/var/lib/etcd#/var/lib/new#' {MANIFEST}"\nskip 60s"""
     )
     what, why = read(c)
-    assert "restored from a snapshot" in what and "Lost: ConfigMap late" in why
+    assert "restored from a snapshot" in what and "Restart the API server" in why
+    (row,) = views.etcd(c.fork()).frame["restoration"]["keys"]
+    assert (row["name"], row["change"]) == ("ConfigMap late", "lost")
+    c.shell("control-plane", "crictl stop $(crictl ps -q --name kube-apiserver)")
+    c.run(60)
+    assert "Lost: ConfigMap late" in read(c)[1]

@@ -14,6 +14,7 @@ from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj, labels_of
 from kubelab.api.rest import resolve_kind
 from kubelab.control_plane.apiserver.crd import discovery
+from kubelab.control_plane.apiserver.defaults.defaults import apply_defaults
 from kubelab.control_plane.apiserver.handlers import versioning
 from kubelab.control_plane.apiserver.storage import etcd_keys
 from kubelab.control_plane.etcd.records import KeyValue
@@ -56,6 +57,10 @@ class Moment:
     def find_damage(self) -> dict[str, str]:
         """Return the key of each object that the API server cannot serve, with the reason."""
         return etcd_keys.find_damage(self.keys())
+
+    def fill_defaults(self, obj: Obj) -> Obj:
+        """Return an object with the defaults that the API server would give it at this revision."""
+        return apply_defaults(self.row_of(obj["kind"]), obj)
 
     def with_records(self, records: Mapping[str, object]) -> Moment:
         """Return a snapshot in which some keys have other etcd records. None removes a key."""

@@ -15,6 +15,7 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from kubelab.api import errors, kinds
+from kubelab.api.client.user import APPLY_COMMAND, COMMAND_HEADER
 from kubelab.api.errors import ApiError
 from kubelab.api.formats import manifests
 from kubelab.api.kinds import Kind
@@ -27,6 +28,7 @@ from kubelab.tools.kubectl.paths import build_resource_path
 LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 QUERY = "fieldManager=kubectl-client-side-apply&fieldValidation=Strict"
 AGENT = {"User-Agent": "kubectl"}
+APPLYING = {**AGENT, COMMAND_HEADER: APPLY_COMMAND}
 # The number of discovery attempts for a kind that was just defined.
 MAX_DISCOVERY_ATTEMPTS = 200
 # Takes (method, path, body, headers) and returns the response body, or raises ApiError.
@@ -165,7 +167,7 @@ def apply_object(call: Call, obj: Obj, tries: int = 1, kind: Kind | None = None)
     change, media = create_patch(kind, desired, live)
     if change is None:
         return live, "unchanged"
-    headers = {**AGENT, "Content-Type": media}
+    headers = {**APPLYING, "Content-Type": media}
     changed = call("PATCH", f"{path}?{QUERY}", change, headers)
     return changed, "configured"
 
@@ -204,7 +206,7 @@ def apply_locally(kind: Kind, desired: Obj, live: Obj) -> Obj | None:
 def _get_live_object(call: Call, path: str) -> Obj | None:
     """Return the live object, or None if it does not exist."""
     try:
-        live: Obj = call("GET", path, None, AGENT)
+        live: Obj = call("GET", path, None, APPLYING)
     except ApiError as error:
         if error.code != 404 or error.reason != "NotFound":
             raise

@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import cache, partial
-from typing import Any
+from typing import Any, cast
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get
@@ -310,8 +310,9 @@ def _describe_life(
     chosen = str(options.get("container") or "")
     data["container"] = choose_container(life["interior"], data["contact"], chosen)
     data["fields"] = command_fields.describe_fields(cluster, obj, data["container"], mask)
-    if draft := options.get("draft"):
-        data |= {"draft": draft, "fields": draft["fields"]}
+    if draft := cast("preview.Draft | None", options.get("draft")):
+        is_last = cursor.is_ending or cursor.event == len(cluster.trace)
+        data |= {"draft": draft, "fields": draft["fields"], "is_outcome": is_last}
     moving = [message["event"] for (message,) in data["sends"]]
     if data["contact"] and data["contact"]["travels"]:
         moving.append(data["contact"]["event"])
@@ -579,7 +580,7 @@ def _stage_state(life: PodLifecycle, name: str, at: str) -> str:
 
 def describe_frame(data: dict[str, Any]) -> Words:
     """Return the alt text and the tables."""
-    if "draft" in data:
+    if data.get("is_outcome"):
         result = preview.describe_preview(data)
         return replace(_describe_pod(data), sentence="", result=result, is_chosen=True)
     if "pods" not in data:

@@ -110,6 +110,9 @@ def test_both_fields_add_up_and_leave_drops_them(built):
     page = open_page(built, make("Deployment"))
     assert page.use("command", "sleep") == page.use("args", "999") == ""
     assert read_outcome(page.live.view) == ("running", [("sleep 999", "your command", [])])
+    ending = page.head["sentence"]["what"]
+    assert page.ask("replay") and page.ask("step") and page.head["sentence"]["what"] != ending
+    assert page.finish()["sentence"]["what"] == ending
     page.ask("leave")
     assert not page.head["preview"]
     assert [list_controls(page)[name]["value"] for name in ("command", "args")] == ["false", ""]

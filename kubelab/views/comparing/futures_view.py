@@ -178,16 +178,16 @@ def side_by_side(
 def _advance_to_time(cluster: ClusterLike, ns: int) -> tuple[ClusterLike, int]:
     """Return a cluster that has reached a time, and its last event up to that time."""
     if cluster.world.now < ns and not cluster.followed:
-        version = cluster.trace[-1], cluster.world.now
+        version = cluster.trace[-1] if cluster.trace else None, cluster.world.now
         advanced = cluster.caches.of(_Advanced)
         if advanced.version != version:
             advanced.version, advanced.copy = version, cluster.fork()
         cluster = advanced.copy
         cluster.run(max(ns - cluster.world.now, 0) / SECOND)
     trace = cluster.trace
-    return cluster, max(
-        bisect_right(range(len(trace)), ns, key=lambda at: trace[at].ns), trace.begins + 1
-    )
+    event = bisect_right(range(len(trace)), ns, key=lambda at: trace[at].ns)
+    # A cluster that has not started has no event.
+    return cluster, min(max(event, trace.begins + 1), len(trace))
 
 
 def _read_cells(cluster: ClusterLike, event: int, side: str) -> dict[tuple[str, str], Cell]:
@@ -282,7 +282,7 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         )
     return {
         "names": options["names"],
-        "clock": causes.format_elapsed(ns - cluster.trace[0].ns),
+        "clock": causes.format_elapsed(ns - cluster.trace[0].ns if cluster.trace else 0),
         "time": time,
         "rows": rows,
     }

@@ -120,8 +120,11 @@ export function showSections({ root, parts, open, send, toggle, sizing }, head, 
   const hasBar = Boolean(head.controls?.selection);
   if (asked) open.details = !hasBar;
   open.details &&= Boolean(head.selected);
-  refill(parts.tables, open.table && head.tables, () =>
-    head.tables.flatMap((t) => [make("h4", { text: t.caption }), table(t.columns, t.rows)]),
+  const tables = open.table && (head.tables.length ? head.tables : head.alt);
+  refill(parts.tables, tables, () =>
+    head.tables.length
+      ? head.tables.flatMap((t) => [make("h4", { text: t.caption }), table(t.columns, t.rows)])
+      : [make("p", { text: head.alt })],
   );
   for (const [name, tool] of [
     ["why", parts.tools.why],

@@ -78,7 +78,8 @@ export function controls(send, toggle, playback) {
     main.title = isSpent && hasMoved ? "This is the last step" : main.textContent;
     // A disabled button would lose the focus, and the view its keys.
     main.toggleAttribute("data-spent", isSpent && hasMoved);
-    finish.toggleAttribute("data-spent", isSpent);
+    const isOver = Boolean(head.is_over) && !head.experiment?.options;
+    finish.toggleAttribute("data-spent", head.is_at_end ? isSpent : isOver);
     again.toggleAttribute("data-next", isSpent && hasMoved);
     main.toggleAttribute("data-leads-back", Boolean(head.leads_back));
     player.toggleAttribute("data-opening", opensAtEnd);
@@ -214,7 +215,10 @@ export function controls(send, toggle, playback) {
     by.value = head.by;
     showPlayer(head);
     const hasStory = head.chapters?.items.some(([, , kind]) => kind !== "ending");
-    replay.hidden = !hasStory || head.is_recording;
+    const isAtStart = head.by === "chapter" && head.chapters?.at === 0 && !head.between_steps;
+    // Before a question is answered, the latest story is only its setup.
+    const isAsking = Boolean(head.experiment?.options);
+    replay.hidden = !hasStory || isAtStart || isAsking || head.is_recording;
     const moment = head.undone ? "story undone" : "earlier moment";
     place.title = head.undone ?? "";
     const states = [
@@ -238,11 +242,9 @@ export function controls(send, toggle, playback) {
     const steps = head.chapters?.note ?? "";
     const isBrief = head.can_leave || steps || head.is_earlier || bar.offsetWidth < NARROW_BAR_PX;
     now.textContent = isBrief ? "Go to now" : "In the past · Go to now";
-    // Before a question is answered, the latest story is only its setup.
-    const isAsking = Boolean(head.experiment?.options);
     const isCrowded = (head.is_earlier || isPast) && head.can_leave;
-    const isOver = head.is_at_end || (head.is_over && !head.is_recording);
-    again.hidden = !isOver || isAsking || isCrowded;
+    const canReplay = head.is_at_end || (head.is_over && !head.is_recording);
+    again.hidden = !canReplay || isAsking || isCrowded;
     if (!again.hidden) now.textContent = "Go to now";
     if (!again.hidden || head.is_earlier) leave.textContent = left.split(" ")[0];
     // There is no room beside Replay, and the command line also marks a preview.

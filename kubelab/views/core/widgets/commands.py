@@ -9,7 +9,8 @@ host draws around the picture has a command of its own: `tab`, `question` or `ta
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
@@ -32,8 +33,9 @@ if TYPE_CHECKING:
 Content = dict[str, Any]
 
 MAX_TICK_SECONDS = 10
+NO_STORY = "There is nothing to skip. Change something to begin a story."
 # These call the view's method of the same name, which does not depend on the size of a step.
-METHODS = ("replay", "now", "settle", "pin", "rewind")
+METHODS = ("replay", "now", "pin", "rewind")
 # The other commands only look, so they leave the picture of a step that Python has taken.
 MOVES = (
     *("step", "back", "tick", "finish", "replay", "first", "mine", "jump", "zoom", "now"),
@@ -105,7 +107,13 @@ def _on_run(live: LiveView, content: Content) -> None:
 
 
 def _on_until(live: LiveView, content: Content) -> None:
-    live.view.until(str(content.get("text", "")).strip())
+    with _explaining_standstill(live.view, "That condition is already true."):
+        live.view.until(str(content.get("text", "")).strip())
+
+
+def _on_settle(live: LiveView, content: Content) -> None:
+    with _explaining_standstill(live.view, "The cluster has already settled."):
+        live.view.settle()
 
 
 def _on_jump(live: LiveView, content: Content) -> None:
@@ -226,8 +234,20 @@ def _on_finish(live: LiveView, content: Content) -> None:
         outcome.finish_story(live.view)
         live.refresh()
         return
-    live.view.end()
+    has_story = live.state["head"]["is_over"] or moves.can_start_over(live.view)
+    # At the end of a story, the page grays the button out instead.
+    with _explaining_standstill(live.view, "" if has_story else NO_STORY):
+        live.view.end()
     live.reply["resume"] = "finish"
+
+
+@contextmanager
+def _explaining_standstill(view: View, reason: str) -> Iterator[None]:
+    """Give a reason if the block leaves both the view and the clock where they are."""
+    before = view.cursor, view.cluster.world.now
+    yield
+    if (view.cursor, view.cluster.world.now) == before and not view.player.pending:
+        view.alert = view.alert or reason
 
 
 def _on_stroke(live: LiveView, content: Content) -> None:
@@ -296,6 +316,7 @@ COMMANDS: dict[str, Callable[[LiveView, Content], object]] = {
     "zoom": _on_zoom,
     "run": _on_run,
     "until": _on_until,
+    "settle": _on_settle,
     "jump": _on_jump,
     "climb": _on_climb,
     "scrub": _on_scrub,

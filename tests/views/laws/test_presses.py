@@ -1,0 +1,43 @@
+"""Every item and control works wherever it is drawn. `presses.py` explains the law."""
+
+import os
+
+import pytest
+
+from tests.views.laws.presses import HOSTS, Walk
+
+pytestmark = [
+    pytest.mark.native,
+    pytest.mark.skipif(not hasattr(os, "fork"), reason="each press runs in a fork of the process"),
+]
+SHARE, VIEWS_PER_HOST = 0.2, 3
+
+
+def check(presses, least):
+    assert [str(one) for one in presses if one.problem] == []
+    assert len(presses) >= least
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("host", HOSTS)
+def test_a_share_of_the_presses_works(host, tmp_path):
+    walk = Walk(host, tmp_path, SHARE)
+    names = (walk.views * 2)[walk.turn * VIEWS_PER_HOST :][:VIEWS_PER_HOST]
+    check(walk.run(names, walk.clusters[:1]), 3)
+
+
+@pytest.mark.slow
+def test_the_links_of_the_dns_picture_work_in_the_workbench(tmp_path):
+    presses = Walk("experiment", tmp_path).run(["dns"], ["broken"])
+    check(presses, 30)
+    assert {("link chain",), ("link hops",)} <= {one.labels for one in presses}
+
+
+@pytest.mark.sweep
+@pytest.mark.parametrize("host", HOSTS)
+def test_every_press_works(host, tmp_path):
+    walk = Walk(host, tmp_path)
+    presses = walk.run()
+    check(presses, 400)
+    assert {one.scene[1] for one in presses} == set(walk.views)
+    assert any(len(one.labels) == 2 for one in presses)

@@ -5,6 +5,7 @@ import pytest
 from kubelab import views
 from kubelab.explain.health.problems import Problems
 from kubelab.views.core.controls.journal import get_journal
+from kubelab.views.dns_view import corefile_editor
 from tests.support.page import Page
 from tests.views.dns_view.scenes import (
     SECOND_NAME,
@@ -22,6 +23,12 @@ def open_page(c, name=SHOP):
     c.dns.resolve(name, pod="client")
     view = views.dns(c)
     return view, Page(view)
+
+
+def test_the_manifest_that_is_applied_has_the_corefile_as_a_block():
+    c = build_cluster()
+    (command,) = corefile_editor.list_commands(c, get_corefile(c) + "# edited\n")
+    assert "  Corefile: |\n    .:53 {\n" in command
 
 
 def test_a_preview_changes_nothing_and_apply_shows_the_sync_and_the_reload():

@@ -147,11 +147,18 @@ def describe_selection(
     return out
 
 
+class _BlockDumper(yaml.SafeDumper):  # type: ignore[misc]  # PyYAML has no types
+    """Writes a text of several lines, such as a Corefile, as a block that can be edited."""
+
+    def represent_scalar(self, tag: str, value: str, style: str | None = None) -> yaml.Node:
+        return super().represent_scalar(tag, value, "|" if "\n" in value else style)
+
+
 def format_yaml(obj: Obj) -> str:
     """Format an object as `kubectl get -o yaml` does, without `managedFields`."""
     plain = json.loads(json.dumps(obj))
     plain.get("metadata", {}).pop("managedFields", None)
-    return str(yaml.safe_dump(plain, sort_keys=False))
+    return str(yaml.dump(plain, Dumper=_BlockDumper, sort_keys=False))
 
 
 def _build_rows(obj: Obj) -> list[tuple[str, str]]:

@@ -22,6 +22,7 @@ Follow `views/owners_view`.
 4. Add the view to `SHOWN` in `tests/views/core/frames/test_frames.py` and to `VIEWS` in
    `tests/views/claims/test_fault_matrix.py`. Check its numbers against the API in
    `tests/views/laws/`. Those tests find a claim by its wording, and fail if they no longer find it.
+   `presses.py`, in that folder, finds the view by itself, and presses whatever it draws.
 5. Add an example to `docs/views.md`, and draw its image with
    `python -m generators.readme_animation`.
 """

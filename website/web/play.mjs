@@ -232,12 +232,11 @@ function openPasteBox() {
   view.model.send({ command: "control", name: "add-manifest", phase: "open" });
 }
 
-// Once the box has closed, the workbench's tabs and Undo belong in sight again.
-async function leavePasteBox() {
-  await show(await cluster.ask("tick"));
-  await new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)));
-  const boxes = [...byId("view").querySelectorAll("textarea[data-type=area]")];
-  if (!boxes.some((box) => box.offsetParent)) byId("view-pane").scrollTop = 0;
+// The Editor goes on with the manifest that has just been pasted.
+async function followPaste() {
+  const update = await cluster.ask("tick");
+  if (update.added_file) editor.path = update.added_file;
+  await show(update);
 }
 
 function onViewCommand(message) {
@@ -247,7 +246,7 @@ function onViewCommand(message) {
   if (command === "control" && !RUNNING_TABS.includes(tab)) clock.set(false);
   clock.onViewCommand(message);
   if (phase) return;
-  if (command === "control" && message.name === "add-manifest") queueMicrotask(leavePasteBox);
+  if (command === "control" && message.name === "add-manifest") queueMicrotask(followPaste);
   if (["control", "undo", "redo", "stroke", "rewind"].includes(command)) {
     panel.scheduleChecks();
     queueMicrotask(keepWork);
@@ -347,6 +346,8 @@ function showPage(page) {
   byId("page").hidden = !page || Boolean(page.error);
   byId("no-page").hidden = !byId("page").hidden;
   byId("page-error").textContent = page?.error || "No app is exposed yet.";
+  byId("expose-advice").hidden = Boolean(page?.has_urls);
+  byId("endpoint-advice").hidden = !page?.has_urls;
   // The frame's sandbox allows no scripts, and the page's own policy allows no network requests.
   // Chromium does not lay out a page that arrives in a frame which has just been hidden, so each
   // page gets a new frame.

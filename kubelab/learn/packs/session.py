@@ -310,8 +310,14 @@ class PracticeSession:
             )
             share = share * (1 - ROOT_CAUSE_SHARE) + ROOT_CAUSE_SHARE * named
             causes = () if named else tuple(dict.fromkeys(c.shown for c in self.stage.culprits))
-        self._record_score(share, [one.check.that for one in results if not one.holds], causes)
+        missing = (self._describe_failure(one.check) for one in results if not one.holds)
+        self._record_score(share, list(dict.fromkeys(missing)), causes)
         return results
+
+    def _describe_failure(self, check: Check) -> str:
+        if check.look.kind == "answer" and not self.stage.runner.answer:
+            return "not answered"
+        return f"failed check: {check.that}"
 
     def _record_score(self, share: float, missing: list[str], causes: tuple[str, ...] = ()) -> None:
         entry, left = self.entry, self.get_seconds_remaining()
@@ -683,7 +689,7 @@ class PracticeSession:
             return ["not opened"]
         if entry.item.kind == QUESTION:
             return ["wrong answer" if entry.tries else "not answered"]
-        reasons = [f"failed check: {that}" for that in entry.missing]
+        reasons = list(entry.missing)
         if entry.missed_causes and (self.over or not reasons):
             repaired = "" if reasons else "repaired, but "
             answer = f" ({', '.join(entry.missed_causes)})" if self.over else ""

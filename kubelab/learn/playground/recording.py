@@ -45,6 +45,8 @@ class RecordingJournal(Journal):
         super().__init__(cluster)
         self.session, self._get_terminal = TerminalSession(cluster), get_terminal
         self.has_command_line, self.downloads = False, True
+        # The path of the last manifest that a control has saved.
+        self.added_file = ""
         self.start_recording()
 
     def get_moment(self) -> tuple[int, int]:
@@ -83,6 +85,7 @@ class RecordingJournal(Journal):
         commands = manifest_files.expand(commands, terminal)
         error = super().run(commands, keeps_failure=keeps_failure, restore_view=restore_view)
         for path in filter(None, map(manifest_files.find_saved_path, commands)):
+            self.added_file = path
             # The action has succeeded, even if the visitor's terminal has no room for its file.
             with suppress(OSError):
                 terminal.write_file(path, self.session.read_file(path))

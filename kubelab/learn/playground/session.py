@@ -41,6 +41,7 @@ from kubelab.node.programs.pyapp import compiler
 from kubelab.node.runtime.custom_images.store import SHOP_MANIFEST
 from kubelab.sim.kernel import EPOCH_NS, SECOND
 from kubelab.sim.running.history import EventLimitReached
+from kubelab.tools.terminal.preview import Page
 from kubelab.tools.terminal.session import TerminalSession
 from kubelab.views.core.controls.dispatch import find_control
 from kubelab.views.core.controls.journal import get_journal
@@ -186,13 +187,14 @@ class Playground(worker.Page):
             "clear": update.clear,
             "prompt": update.prompt,
             "editor": editor and {"path": editor.path, "text": editor.text},
-            "page": page and _describe_page(page),
+            "page": page and self._describe_page(page),
             "stale_view": self.live is None or self.live.source.cluster is not self.cluster,
             "seconds": (self.cluster.world.now - EPOCH_NS) // SECOND,
             "task": self.task and practice.describe(self.task),
             "task_key": format_task_key(self.session) if self.session else "",
             "files_changed": self.kept_files is not None and self.kept_files.take_change(),
             "blocked_python": self.blocked_python,
+            "added_file": self.journal.added_file.removeprefix("~/"),
             "offers_paste": self._take_paste_offer(),
         }
 
@@ -301,7 +303,12 @@ class Playground(worker.Page):
         """List the URLs that lead to an app, and load one of them."""
         urls = list(self.terminal.list_urls())
         url = url or (*urls, "")[0]
-        return {"urls": urls, "page": _describe_page(self._act("open_page", url)) if url else None}
+        page = self._describe_page(self._act("open_page", url)) if url else None
+        return {"urls": urls, "page": page}
+
+    def _describe_page(self, page: Page) -> dict[str, object]:
+        shown = {"url": page.url, "status": page.status, "html": page.html, "error": page.error}
+        return shown | {"has_urls": bool(self.terminal.list_urls())}
 
     # Practice.
 
@@ -555,10 +562,6 @@ def _open_at(cluster: Cluster, tab: str, position: dict[str, Any]) -> View:
         view.player.go(moves.restore(view, cursor), is_news=not position["past"])
     view.state()
     return bench
-
-
-def _describe_page(page: Any) -> dict[str, Any]:
-    return {"url": page.url, "status": page.status, "html": page.html, "error": page.error}
 
 
 def start(cluster: Cluster | None = None) -> Playground:

@@ -527,6 +527,14 @@ def test_a_solution_can_be_pasted(item):
     assert "Solved." in browser.run("check")
 
 
+@pytest.mark.slow
+def test_an_exam_says_that_a_task_was_not_answered():
+    browser = Browser()
+    browser.page._start({"exam": "cka", "tasks": ["most-cpu"], "seed": 0})
+    (result,) = browser.ask("practice", word="finish")["task"]["exam"]["results"]
+    assert result["reasons"] == ["not answered"]
+
+
 @pytest.mark.sweep
 @pytest.mark.slow
 def test_an_exam_shows_results_only_at_the_end():

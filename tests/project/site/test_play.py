@@ -126,6 +126,8 @@ def test_a_url_leads_to_the_paste_box(visit, served):
     enter(page, "k get configmap -o name", "configmap/note\n")
     assert page.is_hidden("#paste-offer")
     page.wait_for_function("document.getElementById('view-pane').scrollTop === 0")
+    page.click("[data-pane=editor]")
+    page.wait_for_function("document.getElementById('file').value === 'added/pasted.yaml'")
 
 
 def test_an_image_is_built_deployed_and_shown_without_a_server(visit):

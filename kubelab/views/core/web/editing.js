@@ -45,7 +45,8 @@ export function createEditorPanel(root, connection, onResize, launch) {
     focusStep(root);
     root.scrollIntoView({ block: "nearest" });
     // In a view that is taller than the window, the result of the edit is in the headline.
-    root.querySelector(".kl-sentence")?.scrollIntoView({ block: "nearest" });
+    for (const part of [".kl-sentence", ".kl-header"])
+      root.querySelector(part)?.scrollIntoView({ block: "nearest" });
   }
   // `actions` has a function for each button. Ctrl+S uses the first. A text without a `path` is
   // only there to be read.

@@ -58,7 +58,7 @@ def record_experiment(view: View, id: str) -> Answer:
 def record_view(view: View) -> list[Frame]:
     """Return a frame for each chapter of a view's story, or its picture if it tells no story."""
     view = view.get_content()
-    if not view.kind.has_chapters or view.by == SWEEP:
+    if not view.kind.stepper.has_chapters or view.by == SWEEP:
         return [_capture(view)]
     copy = view.copy_for(view.cluster.fork())
     copy.desk.adopt_click(view.desk.click)

@@ -17,6 +17,7 @@ from kubelab.views.core.drawing.picture import HEIGHT, STACK_BELOW, Picture, dra
 from kubelab.views.core.frames.words import Table, Words
 from kubelab.views.core.inspection.decisions import is_decision
 from kubelab.views.core.kind import Kind
+from kubelab.views.core.stepping.steppers import StoryStepper
 from kubelab.views.core.view import View
 
 if TYPE_CHECKING:
@@ -118,5 +119,6 @@ KIND = Kind(
     draw,
     describe_frame,
     build_step_filter,
+    stepper=StoryStepper,
     component=None,
 )

@@ -400,7 +400,7 @@ class QuestionExperiment:
         return any(move.is_shown for move in list_moves(journal, self._verdict_event))
 
     def _shows_later_request(self, view: View) -> bool:
-        if not (view.kind.has_one_request and self._executed):
+        if not (view.kind.stepper.has_one_request and self._executed):
             return False
         return bool(view.stops.next(self._executed.end.events))
 

@@ -24,6 +24,7 @@ from kubelab.views.core.frames.words import Table, Words
 from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.quiz import Question, Quiz
 from kubelab.views.core.stepping.stages import Stages
+from kubelab.views.core.stepping.steppers import RequestStepper
 from kubelab.views.core.view import Kind, View
 
 Options = Mapping[str, object]
@@ -220,5 +221,6 @@ KIND = Kind(
     play=Quiz(ask_next_stage, read_answer),
     explain_end=explain_end,
     stages=get_stages,
+    stepper=RequestStepper,
     component=Component(("apiserver",), give_account),
 )

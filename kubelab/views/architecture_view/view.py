@@ -24,6 +24,7 @@ from kubelab.views.core.drawing.rule_table import describe_table
 from kubelab.views.core.frames.words import Table, Words, plural
 from kubelab.views.core.inspection.etcd_journal import get_key_of, get_prefix_of_kind
 from kubelab.views.core.kind import Side
+from kubelab.views.core.stepping.steppers import SummaryStepper
 from kubelab.views.core.view import Kind, View
 
 
@@ -219,7 +220,7 @@ KIND = Kind(
     cut=split_by_line,
     at=find_node_at,
     related=get_related_view,
-    summarizes=True,
     draw_small=draw_nodes_only,
+    stepper=SummaryStepper,
     component=None,
 )

@@ -64,6 +64,7 @@ from kubelab.views.core.drawing.shapes import (
 from kubelab.views.core.drawing.workload_colors import get_workload_colors
 from kubelab.views.core.frames.words import Table, Words, plural
 from kubelab.views.core.inspection import causes
+from kubelab.views.core.stepping.steppers import AxisStepper
 from kubelab.views.core.view import Kind, View
 
 KINDS = ("Deployment", "StatefulSet", "DaemonSet", "CronJob", "Job", "Service")
@@ -485,6 +486,6 @@ KIND = Kind(
     draw,
     describe_frame,
     steps.build_step_filter,
-    has_chapters=False,
+    stepper=AxisStepper,
     component=None,
 )

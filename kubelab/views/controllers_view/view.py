@@ -27,6 +27,7 @@ from kubelab.views.controllers_view.stops import (
 from kubelab.views.core.arguments import Misuse, require_cluster
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.frames.account import Component
+from kubelab.views.core.stepping.steppers import ChapterStepper
 from kubelab.views.core.stepping.tour import list_checked_change
 from kubelab.views.core.view import Kind, View
 
@@ -130,5 +131,6 @@ KIND = Kind(
     retell=retell,
     open_at=focus_on_chapter,
     list_episodes=list_checked_change,
+    stepper=ChapterStepper,
     component=Component((loops.MANAGER, OPERATOR), give_account),
 )

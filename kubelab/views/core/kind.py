@@ -4,7 +4,8 @@ A kind has three pure functions. `frame(cluster, cursor, options)` collects plai
 `draw(frame, width)` turns it into a picture, and `words(frame)` turns it into a sentence, alt text
 and tables. `matters(cluster, by, options)` returns the test for the events at which the view stops.
 
-Its `component` says what happened in that part of the cluster (see `frames/account.py`).
+Its `component` says what happened in that part of the cluster (see `frames/account.py`), and
+its `stepper` says which steps the buttons take.
 
 Everything else is optional. For example, `before(frame)` returns the state that the page shows
 while a step's messages are still traveling.
@@ -31,6 +32,7 @@ if TYPE_CHECKING:
     from kubelab.views.core.quiz import Quiz
     from kubelab.views.core.stepping.episodes import Episode
     from kubelab.views.core.stepping.stages import Stages
+    from kubelab.views.core.stepping.steppers import StoryStepper
     from kubelab.views.core.view import View
 
 DETAIL_LEVELS = ("message", "decision", "outcome")
@@ -61,6 +63,8 @@ class Kind:
     matters: Callable[[Any, str, dict[str, Any]], Callable[[Event], bool]]
     # Whom the headline speaks for. It has no default, and is None for a view of the whole cluster.
     component: Component | None = field(kw_only=True)
+    # How the view goes through chapters (see `stepping/steppers.py`).
+    stepper: type[StoryStepper] = field(kw_only=True)
     parts: Callable[[Any, Event, dict[str, Any]], int] | None = None
     # A button specific to this view: its label, and the function that it runs on the cluster.
     action: tuple[str, Callable[[Any, dict[str, Any]], object]] | None = None
@@ -99,10 +103,6 @@ class Kind:
     conclusion: Callable[[Any, Cursor], int] | None = None
     # Returns why no further stop can occur, given the options. Step then leaves the clock alone.
     explain_end: Callable[[Any, dict[str, Any]], str] | None = None
-    # Whether the view always opens on a summary of the present, for which `frame` gets no focus.
-    summarizes: bool = False
-    # A picture with its own time axis has a slider instead of the time track.
-    has_chapters: bool = True
     # Assigns a stop to the view's own chapters. By default, the view tells the cluster's story.
     # While the view steps by these chapters, `frame` gets the option `by_stage`.
     stages: Callable[[Any, Event, dict[str, Any]], Stages] | None = None
@@ -127,26 +127,8 @@ class Kind:
     # Lists what an output's steps cover, given its last picture and whether to include its chips.
     list_episodes: Callable[[View, Cursor, bool], Sequence[Episode | Story]] | None = None
 
-    @property
-    def draws_chapters(self) -> bool:
-        """Whether `frame` draws a chapter from the chapter itself, and not from a stop or a stage.
-
-        Between chapters, it then shows the state or the ending, however recent its last stop is.
-        """
-        return self.open_at is not None and self.stages is None
-
-    @property
-    def has_stages_of_story(self) -> bool:
-        """Whether a change leads to the view's stages, rather than a request of their own."""
-        return self.stages is not None and self.action is None
-
-    @property
-    def has_one_request(self) -> bool:
-        """Whether the view's only stops are the stages of one request, which may be a mere read."""
-        return self.stages is not None and self.list_episodes is None
-
 
 def get_detail_levels(kind: Kind) -> tuple[str, ...]:
     """Return the levels of detail that a type of view supports."""
-    levels = (*DETAIL_LEVELS, BY_CHAPTER) if kind.has_chapters else DETAIL_LEVELS
+    levels = (*DETAIL_LEVELS, BY_CHAPTER) if kind.stepper.has_chapters else DETAIL_LEVELS
     return (*levels, SWEEP) if kind.sweep is not None else levels

@@ -607,7 +607,7 @@ class View(Nesting, PublicApi):
         is_plain = size.is_plain and by == BY_CHAPTER
         twin = View(cluster, self.kind, dict(self.options), by=None if is_plain else by)
         twin.player.python_by = self.player.python_by
-        if self.kind.has_one_request:
+        if self.kind.stepper.has_one_request:
             twin.player.narrow = self.player.narrow
         return twin
 

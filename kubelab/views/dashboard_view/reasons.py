@@ -21,6 +21,7 @@ from kubelab.views.core.drawing.palette import get_actor, get_label
 from kubelab.views.core.drawing.picture import HEIGHT, STACK_BELOW, Picture
 from kubelab.views.core.frames.words import Table, Words
 from kubelab.views.core.inspection.causes import format_elapsed
+from kubelab.views.core.stepping.steppers import StoryStepper
 from kubelab.views.core.view import Kind
 
 MAX_EVENTS = 5
@@ -99,5 +100,6 @@ KIND = Kind(
     draw,
     describe_frame,
     make_stop_filter,
+    stepper=StoryStepper,
     component=None,
 )

@@ -96,7 +96,7 @@ def _create_view(cluster: ClusterLike, tab: str, cursor: Cursor) -> View:
     kind, name = get_desk(cluster).selection or ("", "")
     if tab == "why":
         view = answers.open_explanation(cluster, cursor) or views.timeline(cluster)
-        if view.kind.has_chapters and not view.desk.experiment:
+        if view.kind.stepper.has_chapters and not view.desk.experiment:
             # The tab opens on the decision that explains the item, and only then steps by chapter.
             view.player.button_size, view.player.python_by = Size(BY_CHAPTER), view.by
         return view
@@ -119,7 +119,7 @@ def _create_view(cluster: ClusterLike, tab: str, cursor: Cursor) -> View:
 
 def _set_sizes(view: View, tab: str) -> None:
     """Let a tab step by chapter. It is not plain, because the workbench chooses its subject."""
-    if not view.kind.has_chapters:
+    if not view.kind.stepper.has_chapters:
         return
     by = "decision" if tab in DECISION_TABS else BY_CHAPTER
     experiment = view.desk.experiment
@@ -136,7 +136,7 @@ def choose_python_size(view: View, tab: str, by: str | None) -> Size:
     """Return the size in which a workbench's methods move a tab, given its argument `by`."""
     if by == BY_CHAPTER or view.desk.experiment or view.player.button_size.by != BY_CHAPTER:
         return view.player.python_size
-    if view.kind.has_one_request:
+    if view.kind.stepper.has_one_request:
         return Size(by or BY_CHAPTER)
     return Size(by or ("decision" if tab in ("owners", "controllers", "why") else "message"))
 

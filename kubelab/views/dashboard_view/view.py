@@ -297,7 +297,7 @@ class Workbench(View):
 
     def _list_chapters(self) -> Chapters:
         tab = self.open_tab
-        if tab is self or not tab.kind.has_chapters:
+        if tab is self or not tab.kind.stepper.has_chapters:
             return super()._list_chapters()
         ending = self._find_ending()
         if ending is None or ending.cursor.chapter is None:
@@ -311,7 +311,7 @@ class Workbench(View):
         tab, cluster = self.open_tab, self.cluster
         with self.player.reading(self.player.button_size):
             with tab.player.reading(tab.player.button_size):
-                spans_stories = tab.kind.has_one_request or tab.player.tour.covers_view()
+                spans_stories = tab.kind.stepper.has_one_request or tab.player.tour.covers_view()
             if spans_stories and self.game is None:
                 # Opening a chapter of an earlier story must not change the list that it is in.
                 story = get_story(cluster, len(cluster.trace))
@@ -326,13 +326,13 @@ class Workbench(View):
 
     def open_chapter(self, index: int) -> View:
         tab = self.open_tab
-        if tab.kind.has_chapters and (count := len(self.chapters)) > len(tab.chapters):
+        if tab.kind.stepper.has_chapters and (count := len(self.chapters)) > len(tab.chapters):
             index = moves.require_chapter_index(index, count)
             if index == count - 1 and (ending := self._find_ending()):
                 # The tab has no ending of its own, so it follows the map there.
                 tab.player.size = tab.player.button_size
                 return self.go_to(lambda _: ending)
-        mover = self._get_mover() if tab.kind.has_chapters else self
+        mover = self._get_mover() if tab.kind.stepper.has_chapters else self
         View.open_chapter(mover, index)
         return self._show_own_step() if mover is self else self
 

@@ -34,6 +34,7 @@ from kubelab.views.core.drawing.picture import LINK
 from kubelab.views.core.frames.account import Component
 from kubelab.views.core.stepping import cursors, moves
 from kubelab.views.core.stepping.stages import Stages
+from kubelab.views.core.stepping.steppers import StageStepper
 from kubelab.views.core.view import Kind, View
 from kubelab.views.dns_view.account import build_account, find_aside
 from kubelab.views.dns_view.controls import (
@@ -272,6 +273,7 @@ KIND = Kind(
     is_general=lambda options: not options.get("name"),
     retell=retell,
     open_at=open_on_way,
+    stepper=StageStepper,
     component=Component(("coredns", "resolver"), build_account, find_aside),
     panels={"hop": describe_hop},
 )

@@ -22,6 +22,7 @@ from kubelab.views.core.frames.account import MAX_WHY_LENGTH, Component
 from kubelab.views.core.frames.words import Table, Words, plural
 from kubelab.views.core.inspection.etcd_journal import get_journal, is_visible
 from kubelab.views.core.stepping import moves
+from kubelab.views.core.stepping.steppers import StoryStepper
 from kubelab.views.core.view import Kind, View
 from kubelab.views.entries import describe_key
 from kubelab.views.etcd_view import controls, drawing, model
@@ -366,6 +367,7 @@ KIND = Kind(
     pick=on_pick,
     list_episodes=list_episodes,
     is_general=lambda options: options["prefix"] == "/registry/",
+    stepper=StoryStepper,
     component=Component(("etcd",), give_account, put_aside),
     before=lambda data: data | {"in_flight": True} if data["notification"] else None,
     folds=model.is_routine_report,

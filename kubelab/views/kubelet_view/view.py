@@ -51,6 +51,7 @@ from kubelab.views.core.inspection import health
 from kubelab.views.core.inspection.arrivals import find_arrival, list_kubelet_work
 from kubelab.views.core.inspection.decisions import is_decision
 from kubelab.views.core.inspection.topic import Topic
+from kubelab.views.core.stepping.steppers import StoryStepper
 from kubelab.views.core.stepping.tour import list_checked_change
 from kubelab.views.core.view import Kind, View
 from kubelab.views.kubelet_view import command_fields, lives, preview, station, strip
@@ -776,6 +777,7 @@ KIND = Kind(
     pick=on_click,
     details=station.describe_selection,
     before=build_frame_before_step,
+    stepper=StoryStepper,
     component=Component(("kubelet", "runtime"), give_account, BYSTANDER.describe),
     retell=list_chapters,
     opens_on_result=True,

@@ -15,6 +15,7 @@ from kubelab.views.core.controls.control import Control, join_command
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.picture import STACK_BELOW
 from kubelab.views.core.frames.words import Table, Words, plural
+from kubelab.views.core.stepping.steppers import AxisStepper
 from kubelab.views.core.view import Kind, View
 from kubelab.views.load_view import markers
 from kubelab.views.load_view.drawing import (
@@ -244,6 +245,6 @@ KIND = Kind(
     use=apply_input,
     details=build_details,
     routine=lambda cluster, by, options: bool(cluster.world.continuous),
-    has_chapters=False,
+    stepper=AxisStepper,
     component=None,
 )

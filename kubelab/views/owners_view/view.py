@@ -45,6 +45,7 @@ from kubelab.views.core.drawing.stand_ins import get_stand_in_names
 from kubelab.views.core.drawing.workload_colors import WorkloadColors, get_workload_colors
 from kubelab.views.core.frames.words import Table, Words, plural
 from kubelab.views.core.inspection.facts import list_other_owners
+from kubelab.views.core.stepping.steppers import SummaryStepper
 from kubelab.views.core.stepping.stop_filter import StatefulFilter
 from kubelab.views.core.stepping.tour import list_checked_change
 from kubelab.views.core.view import Kind, View
@@ -719,7 +720,7 @@ KIND = Kind(
     controls=trial.list_inputs,
     use=trial.handle_input,
     before=build_frame_before_step,
-    summarizes=True,
     list_episodes=list_checked_change,
+    stepper=SummaryStepper,
     component=None,
 )

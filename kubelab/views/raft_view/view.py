@@ -39,6 +39,7 @@ from kubelab.views.core.inspection.facts import HEAL
 from kubelab.views.core.kind import BY_CHAPTER, Side
 from kubelab.views.core.stepping import cursors
 from kubelab.views.core.stepping.results import Arrival
+from kubelab.views.core.stepping.steppers import StoryStepper
 from kubelab.views.core.stepping.stop_filter import StatefulFilter
 from kubelab.views.core.stepping.tour import list_checked_change
 from kubelab.views.core.view import Kind, View
@@ -535,5 +536,6 @@ KIND = Kind(
     sweep=sweeps.MEMBER_COUNT,
     before=build_frame_before_step,
     list_episodes=list_checked_change,
+    stepper=StoryStepper,
     component=Component(("etcd",), give_account),
 )

@@ -26,6 +26,7 @@ from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.chips import describe_chips
 from kubelab.views.core.frames.account import Component
 from kubelab.views.core.frames.words import Table, Words, plural
+from kubelab.views.core.stepping.steppers import DecisionStepper
 from kubelab.views.core.view import Kind, View
 from kubelab.views.scheduler_view import controls, decided, drawing, model, needs, play, queue
 from kubelab.views.scheduler_view.account import find_aside, give_account
@@ -396,6 +397,7 @@ KIND = Kind(
     is_general=lambda options: not (options.get("pod") or options.get("app")),
     open_at=open_at,
     find_result=find_result,
+    stepper=DecisionStepper,
     component=Component(("scheduler",), give_account, find_aside),
     explain_end=model.explain_end,
 )

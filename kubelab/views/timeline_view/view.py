@@ -31,6 +31,7 @@ from kubelab.views.core.inspection.causes import (
     format_elapsed,
     summarize_event,
 )
+from kubelab.views.core.stepping.steppers import AxisStepper
 from kubelab.views.core.view import Kind, View
 from kubelab.views.timeline_view import score
 
@@ -347,6 +348,6 @@ KIND = Kind(
     use=handle_input,
     sweep=sweeps.DELAY,
     span=get_events_between,
-    has_chapters=False,
+    stepper=AxisStepper,
     component=None,
 )

@@ -49,6 +49,7 @@ from kubelab.views.core.frames.account import Component
 from kubelab.views.core.frames.words import Narration, Table, Words, plural
 from kubelab.views.core.inspection.causes import format_elapsed
 from kubelab.views.core.inspection.rule_tables import build_policy_table
+from kubelab.views.core.stepping.steppers import StageStepper
 from kubelab.views.core.stepping.stop_filter import CopyableFilter
 from kubelab.views.core.view import Kind, View
 from kubelab.views.entries import describe_hop, get_last_rule_change
@@ -702,5 +703,6 @@ KIND = Kind(
         cluster, event, count_parts(cluster, event, options)
     ),
     panels={"hop": describe_hop},
+    stepper=StageStepper,
     component=Component(("kube-proxy", "kernel", "tools"), give_account),
 )

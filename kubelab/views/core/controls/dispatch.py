@@ -238,7 +238,7 @@ def run_control(
     journal, seen = open_journal(view), view.player.find_last_seen()
 
     def is_look() -> bool:
-        if view.kind.has_one_request:
+        if view.kind.stepper.has_one_request:
             return _keeps_request(view)
         return journal.was_look and not (control.seconds or control.then)
 
@@ -330,7 +330,7 @@ def type_input(
     if _keeps_request(view):
         journal.screen += note
         return True
-    if view.kind.has_one_request and not view.pinned:
+    if view.kind.stepper.has_one_request and not view.pinned:
         _show_request(view, start, has_player=has_player)
         return False
     has_effect, is_ahead = len(view.cluster.trace) > start, False
@@ -365,7 +365,9 @@ def type_input(
 def _keeps_request(view: View) -> bool:
     """Check whether a question's request stays in the picture, as it does until the verdict."""
     experiment = view.desk.experiment
-    return bool(view.kind.has_one_request and experiment and experiment.awaits_verdict(view))
+    return bool(
+        view.kind.stepper.has_one_request and experiment and experiment.awaits_verdict(view)
+    )
 
 
 def _show_request(view: View, start: int, *, has_player: bool) -> None:

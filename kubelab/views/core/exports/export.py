@@ -82,7 +82,7 @@ def choosing_steps(
     shown = view.open_tab
     with shown.player.reading(shown.player.button_size):
         # Without an action there is no story, and the messages are all there is to step through.
-        has_story = shown.kind.has_one_request or has_actions(view.cluster, 0)
+        has_story = shown.kind.stepper.has_one_request or has_actions(view.cluster, 0)
         if count is None and shown.by == BY_CHAPTER and has_story:
             yield shown, None
             return

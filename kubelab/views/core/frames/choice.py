@@ -75,7 +75,7 @@ def find_breakage(view: View) -> Chapter | None:
     # The setup of a question or a quiz can be broken on purpose, and its verdict tells the rest.
     if view.game or view.desk.experiment:
         return None
-    if not (_keeps_to_story(view) or view.kind.has_one_request):
+    if not (_keeps_to_story(view) or view.kind.stepper.has_one_request):
         return None
     # A tab that has no step of its own to end on is at the end as soon as the cluster is.
     is_opened = view.is_tab and view.is_present and not view.position.is_stepping
@@ -88,7 +88,9 @@ def find_breakage(view: View) -> Chapter | None:
 
 def _keeps_to_story(view: View) -> bool:
     """Check that the user has given a view no subject of its own, which a tab never has."""
-    return view.player.stepper.tells_story or (view.is_tab and not view.kind.has_one_request)
+    return view.player.stepper.tells_story or (
+        view.is_tab and not view.kind.stepper.has_one_request
+    )
 
 
 # What the user has clicked or stepped to.
@@ -174,7 +176,7 @@ def _find_account_of_later_story(view: View, breakage: Chapter | None) -> Accoun
         return None
     if breakage:
         # A decision about the clicked pod still holds, which a response need not.
-        is_asked_for = view.desk.clicked and view.kind.has_stages_of_story
+        is_asked_for = view.desk.clicked and view.kind.stepper.has_stages_of_story
         return None if is_asked_for else _find_account(view, breakage)
     # In a task, finding a component that does not work is the learner's job.
     if view.position.is_stepping or get_journal(cluster).is_task or cluster.history.followed:
@@ -203,9 +205,13 @@ def _describe_standstill(view: View) -> str:
         return ""
     if view.has_acted or view.desk.experiment or get_journal(cluster).is_task:
         return ""
-    if kind.component is None or kind.has_one_request or next_work_time(cluster.world) is None:
+    if (
+        kind.component is None
+        or kind.stepper.has_one_request
+        or next_work_time(cluster.world) is None
+    ):
         return ""
-    if kind.has_stages_of_story and find_latest_start(cluster):
+    if kind.stepper.has_stages_of_story and find_latest_start(cluster):
         chapters = get_story(cluster, view.cursor.event).list_chapters(cluster)
         has_begun = any(one.kind != ACTION for one in chapters)
         is_waiting = not (has_begun or view.options.get("pod"))
@@ -222,7 +228,7 @@ def _describe_standstill(view: View) -> str:
 
 def _guide(view: View, chosen: Headline) -> Headline:
     """After a control has been used, say how to go on, or else how the running load fares."""
-    cursor, summarizes = view.cursor, view.kind.summarizes
+    cursor, summarizes = view.cursor, view.kind.stepper.summarizes
     if not view.has_acted or cursor.shows == STEP:
         return chosen
     if cursor.shows == CHAPTER:

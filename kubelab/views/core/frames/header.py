@@ -48,7 +48,7 @@ def build_header(
         "parts": 1 if view.by == BY_CHAPTER else view.parts(cursor.focus),
         "position": stops.count_stops_until(cursor.focus),
         "stops": len(stops.ids),
-        "chapters": headline.build_track(view) if kind.has_chapters else None,
+        "chapters": headline.build_track(view) if kind.stepper.has_chapters else None,
         "summary": cursor.shows == STATE,
         "between_steps": view.player.is_between_steps,
         "by": view.player.button_size.by,

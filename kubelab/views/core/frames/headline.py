@@ -258,7 +258,7 @@ def has_looked_since(view: View) -> bool:
 
 def _describe_aside(view: View, chapter: Chapter) -> Headline | None:
     """Keep a tab's headline with the clicked item while the story is about other apps."""
-    if not view.follows_story or view.kind.summarizes or not view.desk.clicked:
+    if not view.follows_story or view.kind.stepper.summarizes or not view.desk.clicked:
         return None
     component = view.kind.component
     if component and component.aside and component.aside(view):
@@ -394,7 +394,7 @@ def _introduce(troubles: str) -> str:
 def describe_age(view: View) -> str:
     """Say how long before the clock's time the step in the picture happened, if it is old."""
     trace, cursor = view.cluster.trace, view.cursor
-    if view.kind.has_stages_of_story:
+    if view.kind.stepper.has_stages_of_story:
         # A decision is still the news of its story when the pod has started, some seconds later.
         if cursor.focus >= find_story_span(view.cluster, cursor.event)[0]:
             return ""

@@ -41,7 +41,7 @@ class Renderer:
         if view.by == SWEEP and view.kind.sweep is not None:
             return self._compute_sweep()
         frame = self._build_frame(view.cursor, has_step=self._shows_messages())
-        if view.kind.summarizes and (wait := headline.find_wait(view)) and wait.holder:
+        if view.kind.stepper.summarizes and (wait := headline.find_wait(view)) and wait.holder:
             frame["waits"] = [wait.to_json(get_time_ns(view.cluster.trace, view.cursor))]
         return frame
 
@@ -57,9 +57,9 @@ class Renderer:
             options = {**options, "story_start": start}
         if view.game is not None:
             options = {**options, "is_prediction": True}
-        if view.kind.summarizes and not has_step:
+        if view.kind.stepper.summarizes and not has_step:
             cursor = cursor._replace(focus=0, since=cursor.event, told=0)
-        elif view.kind.summarizes and cursor.chapter:
+        elif view.kind.stepper.summarizes and cursor.chapter:
             # The picture shows the events that the headline tells.
             options = {**options, "events": list(cursor.chapter.events)}
             cursor = cursor._replace(focus=max(cursor.chapter.events, default=0))
@@ -70,8 +70,7 @@ class Renderer:
         cursor, chapter = self.view.cursor, self.view.cursor.chapter
         if cursor.shows != CHAPTER or chapter is None:
             return cursor.shows == STEP
-        kind = self.view.kind
-        if kind.summarizes or kind.draws_chapters or cursor.focus in chapter.events:
+        if self.view.kind.stepper.draws_chapters or cursor.focus in chapter.events:
             return bool(chapter.events)
         return cursors.find_step_end(self.view, cursor.focus) >= chapter.start
 

@@ -106,7 +106,7 @@ def _settle(view: View) -> Arrival:
 def _conclude(view: View, passed_ns: int) -> Arrival:
     """Show the present. If nothing more will happen, the last step is animated again."""
     cursor, kind = cursors.at_present(view), view.kind
-    is_summary = cursor.shows == STATE and kind.summarizes
+    is_summary = cursor.shows == STATE and kind.stepper.summarizes
     if kind.conclusion and (last := kind.conclusion(view.cluster, cursor)):
         cursor = Cursor(cursor.event, last, 0, last - 1)
     is_animated = notices.is_idle(view.cluster) and not is_summary

@@ -79,7 +79,7 @@ def is_beyond_reach(view: View, stop: int) -> bool:
     an object keeps all of its stops.
     """
     cluster = view.cluster
-    if view.kind.has_one_request:
+    if view.kind.stepper.has_one_request:
         return False
     if not 0 < find_latest_start(cluster) <= stop or view.desk.clicked:
         return False

@@ -115,7 +115,7 @@ def go_back(view: View) -> Arrival | None:
 
 def find_beginning(view: View, start: int) -> Arrival | None:
     """Return the first step of what the user did after an event."""
-    if view.kind.has_one_request:
+    if view.kind.stepper.has_one_request:
         stop = view.stops.next(start)
         return Arrival(cursors.at_first_part(view, stop)) if stop else None
     if view.by != BY_CHAPTER:
@@ -210,13 +210,7 @@ def can_continue(view: View) -> bool:
 
 def can_start_over(view: View) -> bool:
     """Check whether an output has steps of the user's own, rather than a boot or a setup."""
-    cluster = view.cluster
-    if not view.kind.has_chapters or is_exercise(view):
-        return False
-    if view.kind.has_one_request:
-        # A read, a dry run or a request with a wrong token is no action.
-        return bool(view.stops.ids)
-    return has_actions(cluster, cluster.history.hidden_until)
+    return view.player.stepper.has_user_steps and not is_exercise(view)
 
 
 def locate(view: View) -> tuple[list[Chapter], int]:
@@ -320,7 +314,7 @@ def go_to_event(view: View, event: int) -> Arrival:
 
 def go_to_write(view: View, event: int) -> Arrival:
     """Go to the chapter in which a view tells a write, or else to the write itself."""
-    if view.by == BY_CHAPTER and view.kind.summarizes:
+    if view.by == BY_CHAPTER and view.kind.stepper.summarizes:
         story = get_story(view.cluster, event)
         for index, chapter in enumerate(projection.retell(view, story)):
             if event in chapter.events:

@@ -20,7 +20,7 @@ from kubelab.views.core.stepping import budgets, cursors, moves, notices, projec
 from kubelab.views.core.stepping.detour import Detour, DetourStepper
 from kubelab.views.core.stepping.position import Position
 from kubelab.views.core.stepping.results import Arrival, Stepping, halt
-from kubelab.views.core.stepping.steppers import StoryStepper, choose_stepper
+from kubelab.views.core.stepping.steppers import StoryStepper
 from kubelab.views.core.stepping.tour import Tour
 from kubelab.views.core.stepping.trail import Trail
 from kubelab.views.core.stepping.verdicts import Verdict
@@ -62,7 +62,7 @@ class Player:
         self.view = view
         self.size = self.button_size = button_size
         self.python_by = python_by
-        self._stepper = choose_stepper(view)
+        self._stepper = view.kind.stepper(view)
         self.detour: Detour | None = None
         self.tour = Tour(view)
         self.arrival = Arrival(Cursor(0, 0))
@@ -79,7 +79,7 @@ class Player:
     def copy_for(self, view: View) -> Player:
         """Return a player that stands at the same step, for a copy of the view."""
         twin = copy(self)
-        twin.view, twin._stepper = view, choose_stepper(view)
+        twin.view, twin._stepper = view, view.kind.stepper(view)
         twin.tour = Tour(view, self.tour.chosen)
         twin.pinned_position, twin.is_fresh = None, False
         twin.forget_steps()

@@ -95,7 +95,7 @@ def project(view: View, shared: Cursor) -> Cursor:
 def _prefers_summary(view: View, cursor: Cursor) -> bool:
     """Check whether a view shows the state, although its latest message is still fresh."""
     if not (view.is_plain and view.kind.opens_on_result):
-        return view.kind.summarizes and _has_finished(view, cursor.event)
+        return view.kind.stepper.summarizes and _has_finished(view, cursor.event)
     story, focus = get_story(view.cluster, cursor.event), cursor.focus
     if focus and (focus < story.start or not story.includes(view.cluster.trace[focus - 1])):
         return True
@@ -141,7 +141,7 @@ def _project_event(view: View, shared: Cursor) -> Cursor:
         # If both views stop at this event, describe it in both, even if later decisions exist.
         cursor = cursors.at_stop(view, shared.focus)
         if cursor.event == shared.event:
-            is_same_stage = view.kind.has_one_request or (view.follows_story and shared.pod)
+            is_same_stage = view.kind.stepper.has_one_request or (view.follows_story and shared.pod)
             return cursor._replace(part=min(cursor.part, shared.part)) if is_same_stage else cursor
     return cursors.at_event(view, shared.event)
 
@@ -171,7 +171,7 @@ def add_focus(view: View, cursor: Cursor) -> Cursor:
 
 def _find_subject_stop(view: View, cursor: Cursor) -> int:
     """Return the stop at which the chapter tells of its subject, or 0."""
-    if cursor.chapter is None or view.kind.summarizes:
+    if cursor.chapter is None or view.kind.stepper.summarizes:
         return 0
     if cursor.chapter.kind == CHANGE and not cursor.chapter.events:
         # A view's own chapter tells one message, at which its larger steps need not stop.

@@ -1,8 +1,16 @@
-"""The ways in which a view goes through chapters. Each view gets its stepper once.
+"""The ways in which a view goes through chapters. Each `Kind` names one of them.
 
-Most views tell the cluster's story. A view with stages follows one thing at a time, such as a
-lookup, or keeps to one request. A view with its own time axis has no chapters. Smaller steps are
-the same for all.
+| Stepper | Its steps | Views |
+| --- | --- | --- |
+| `StoryStepper` | The chapters of the cluster's story | etcd, Raft, kubelet |
+| `SummaryStepper` | The same, with a summary of the present between them | The map, owners |
+| `ChapterStepper` | The same, each drawn as a whole | Controllers |
+| `DecisionStepper` | The stages of the decisions to which a change leads | Scheduler |
+| `StageStepper` | The stages of a request that the view can send | DNS, traffic |
+| `RequestStepper` | The stages of one request that has been sent | API server |
+| `AxisStepper` | None, because the picture has its own time axis | Timeline, load |
+
+Smaller steps are the same for all.
 """
 
 from __future__ import annotations
@@ -10,7 +18,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from kubelab.explain.chapters.chapter import CHAPTER, STATE, STEP, Chapter
-from kubelab.explain.records.actions import is_user_action
+from kubelab.explain.records.actions import has_actions, is_user_action
 from kubelab.explain.story import Story, find_latest_start, get_story
 from kubelab.sim.kernel import SECOND
 from kubelab.views.core.cursor import Cursor
@@ -25,14 +33,6 @@ if TYPE_CHECKING:
 COMMAND_NS = SECOND // 100
 
 
-def choose_stepper(view: View) -> StoryStepper:
-    if view.kind.has_one_request:
-        return RequestStepper(view)
-    if view.kind.stages:
-        return StageStepper(view)
-    return StoryStepper(view) if view.kind.has_chapters else AxisStepper(view)
-
-
 class StoryStepper:
     """Steps through the chapters of the cluster's story."""
 
@@ -40,6 +40,16 @@ class StoryStepper:
     stop_size = "decision"
     # Whether a wait is a step of its own, through which Play runs the clock.
     tells_waits = True
+    # A picture with its own time axis has a slider instead of the time track.
+    has_chapters = True
+    # Whether the view always opens on a summary of the present, for which `frame` gets no focus.
+    summarizes = False
+    # Whether `frame` draws a chapter from the chapter itself, and not from a stop or a stage.
+    draws_chapters = False
+    # Whether a change leads to the view's stages, rather than a request of their own.
+    has_stages_of_story = False
+    # Whether the view's only stops are the stages of one request, which may be a mere read.
+    has_one_request = False
 
     def __init__(self, view: View) -> None:
         self.view = view
@@ -58,6 +68,11 @@ class StoryStepper:
     def is_bystander(self) -> bool:
         """Whether this is a tab whose component has had no part in the story so far."""
         return False
+
+    @property
+    def has_user_steps(self) -> bool:
+        """Whether the view has steps of the user's own, rather than a boot or a setup."""
+        return has_actions(self.view.cluster, self.view.cluster.history.hidden_until)
 
     def find_latest_change(self) -> int:
         """Return the last event that may have given the view another subject."""
@@ -89,18 +104,8 @@ class StoryStepper:
 
     def is_past_step(self, event: int, focus: int) -> bool:
         """Check whether drawing a stop over the state after a later event would mix two moments."""
-        cluster, summarizes = self.view.cluster, self.view.kind.summarizes
-        if self.view.kind.draws_chapters and self.view.by == BY_CHAPTER:
-            return True
-        if not focus:
-            return summarizes
-        trace = cluster.trace
-        now_ns: int = trace[event - 1].ns
-        if not summarizes or getattr(cluster, "followed", False):
-            return bool(now_ns - trace[focus - 1].ns > SECOND)
-        # A command that has only just returned is still what is happening.
-        root = trace[trace.get_causal_chain(focus)[0] - 1]
-        return not (is_user_action(root) and now_ns - root.ns < COMMAND_NS)
+        trace = self.view.cluster.trace
+        return bool(focus and trace[event - 1].ns - trace[focus - 1].ns > SECOND)
 
     def locate(self) -> tuple[list[Chapter], int]:
         view, cursor, order = self.view, self.view.cursor, self._get_order()
@@ -123,6 +128,29 @@ class StoryStepper:
         if cursor.shows == STEP and self.view.by != BY_CHAPTER:
             return cursor.focus or cursor.event, cursor.part, STEP
         return by_story.get_order(cursor)
+
+
+class SummaryStepper(StoryStepper):
+    """Shows the state of the whole cluster, unless a step has only just happened."""
+
+    summarizes = draws_chapters = True
+
+    def is_past_step(self, event: int, focus: int) -> bool:
+        trace = self.view.cluster.trace
+        if not focus or getattr(self.view.cluster, "followed", False):
+            return not focus or super().is_past_step(event, focus)
+        # A command that has only just returned is still what is happening.
+        root = trace[trace.get_causal_chain(focus)[0] - 1]
+        return not (is_user_action(root) and trace[event - 1].ns - root.ns < COMMAND_NS)
+
+
+class ChapterStepper(StoryStepper):
+    """Shows the state or the ending between chapters, however recent the last stop is."""
+
+    draws_chapters = True
+
+    def is_past_step(self, event: int, focus: int) -> bool:
+        return self.view.by == BY_CHAPTER or super().is_past_step(event, focus)
 
 
 class _OwnStepper(StoryStepper):
@@ -150,6 +178,8 @@ class _OwnStepper(StoryStepper):
 class AxisStepper(_OwnStepper):
     """Moves a picture that has its own time axis."""
 
+    has_chapters = has_user_steps = False
+
     def locate(self) -> tuple[list[Chapter], int]:
         return [], 0
 
@@ -166,6 +196,11 @@ class StageStepper(_OwnStepper):
     @property
     def is_bystander(self) -> bool:
         return self.tells_story and not self._is_in_story(self.view.cursor)
+
+    @property
+    def _ends_on_own_stage(self) -> bool:
+        """Whether End leads to the last stage as it happened, rather than to the story's ending."""
+        return True
 
     def _is_in_story(self, cursor: Cursor) -> bool:
         """Check whether a cursor shows a step that belongs to the story of its moment."""
@@ -232,13 +267,7 @@ class StageStepper(_OwnStepper):
                 # Settling alone would not wait for CoreDNS to reload its Corefile.
                 yield from search.run_story(view.cluster, lambda: False)
             return (yield from super().skip_to_end())
-        has_own_subject = view.kind.action or view.options.get("pod")
-        if view.desk.clicked and view.desk.clicked.kind == "Pod" and not has_own_subject:
-            # End leads back from a pod that was opened in this picture.
-            view.desk.selection = None
-            view.player.show_subject()
-        is_own_story = view.kind.action or view.desk.experiment
-        if is_own_story and not self.is_bystander:
+        if self._ends_on_own_stage and not self.is_bystander:
             return (yield from by_stage.skip_to_end(view, view.cursor))
         arrival = yield from by_story.skip_to_end(view, self._story_cursor)
         return arrival if self._is_in_story(arrival.cursor) else show_chapter(arrival)
@@ -250,11 +279,6 @@ class StageStepper(_OwnStepper):
 
     def show_ending(self, last: Cursor, ending: Arrival) -> Arrival:
         """Keep the last stage on the screen, because it is the view's result."""
-        view = self.view
-        if view.kind.has_stages_of_story and view.by == BY_CHAPTER and not view.desk.experiment:
-            # End shows that stage with what has happened since, such as the pods starting.
-            if self.tells_story and self._is_in_story(ending.cursor):
-                return stay_at_end(ending.cursor, ending.shared)
         return stay_at_end(last if last.focus else cursors.at_present(self.view), ending.shared)
 
     def share(self, cursor: Cursor) -> Cursor:
@@ -301,8 +325,59 @@ class StageStepper(_OwnStepper):
         return cursors.at_stop(self.view, chapter.end)._replace(part=chapter.part)
 
 
+class DecisionStepper(StageStepper):
+    """Steps through the decisions of a story, and shows the last with what has happened since."""
+
+    has_stages_of_story = True
+
+    @property
+    def _ends_on_own_stage(self) -> bool:
+        # A question's verdict is written for the moment of the decision.
+        return self.view.desk.experiment is not None
+
+    def step(self) -> Stepping:
+        arrival = yield from super().step()
+        return self._bring_up_to_date(arrival)
+
+    def find_chapter(self, index: int) -> Arrival:
+        return self._bring_up_to_date(super().find_chapter(index))
+
+    def _bring_up_to_date(self, arrival: Arrival) -> Arrival:
+        """Replace the story's last stage with the picture that End shows of it."""
+        view, cursor = self.view, arrival.cursor
+        if arrival.notice or view.game or self._ends_on_own_stage or not self.tells_story:
+            return arrival
+        if not (self._is_in_story(cursor) and search.has_ended(view.cluster)):
+            return arrival
+        if view.by != BY_CHAPTER or not by_stage.is_last(view, cursor):
+            return arrival
+        ending = by_story.arrive(view, get_story(view.cluster, len(view.cluster.trace)), -1)
+        return ending if cursors.is_same_stage(cursor, ending.cursor) else arrival
+
+    def skip_to_end(self) -> Stepping:
+        view, clicked = self.view, self.view.desk.clicked
+        if self.tells_story and clicked and clicked.kind == "Pod" and not view.options.get("pod"):
+            # End leads back from a pod that was opened in this picture.
+            view.desk.selection = None
+            view.player.show_subject()
+        return (yield from super().skip_to_end())
+
+    def show_ending(self, last: Cursor, ending: Arrival) -> Arrival:
+        is_result = self.tells_story and self._is_in_story(ending.cursor)
+        if is_result and self.view.by == BY_CHAPTER and not self._ends_on_own_stage:
+            return stay_at_end(ending.cursor, ending.shared)
+        return super().show_ending(last, ending)
+
+
 class RequestStepper(StageStepper):
     """Steps through the stages of one request that has been sent, and not through its effects."""
+
+    has_one_request = True
+
+    @property
+    def has_user_steps(self) -> bool:
+        # A read, a dry run or a request with a wrong token is no action.
+        return bool(self.view.stops.ids)
 
     @property
     def tells_story(self) -> bool:

@@ -164,7 +164,7 @@ def _can_tour(view: View) -> bool:
     if view.player.detour or (view.is_tab and view.follows_story):
         return False
     # A view that can send a request of its own still replays those that the user has sent.
-    if kind.has_stages_of_story and not (kind.is_general and kind.is_general(view.options)):
+    if kind.stepper.has_stages_of_story and not (kind.is_general and kind.is_general(view.options)):
         return False
     if is_exercise(view):
         return False
@@ -195,7 +195,7 @@ def _build_steps(view: View, chosen: Arrival | None) -> list[Step]:
         ]
     event = last.cursor.event
     result = Chapter("Result", "Result", CHANGE, event, event, view.cluster.trace[event - 1].ns)
-    if view.kind.has_stages_of_story and not chosen and search.has_ended(view.cluster):
+    if view.kind.stepper.has_stages_of_story and not chosen and search.has_ended(view.cluster):
         result = get_story(view.cluster, event).list_chapters(view.cluster)[-1]
     return [*steps, Step(projection.lead_with_account(view, last.cursor.chapter or result), last)]
 

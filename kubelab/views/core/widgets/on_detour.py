@@ -75,7 +75,7 @@ def _use_control(live: LiveView, content: Content) -> bool:
     if view.is_past and not content.get("where"):
         # The user is asked where to run it, and may still choose to stay.
         return False
-    if view.kind.has_one_request:
+    if view.kind.stepper.has_one_request:
         # The view would leave the chapter for an example request, but the map keeps its place.
         _return_to_map(live)
     else:
@@ -84,6 +84,6 @@ def _use_control(live: LiveView, content: Content) -> bool:
     with live.limiting_moves(content):
         messages.run_control(live, control, content)
     live.reply["used"] = name
-    if view.kind.has_one_request:
+    if view.kind.stepper.has_one_request:
         live.root.look_inside("api_server", request=_find_last_request(live.view.owner.cluster))
     return True

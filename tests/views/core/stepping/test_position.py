@@ -9,6 +9,7 @@ import pytest
 
 from kubelab import Cluster, learn, views
 from kubelab.explain.story import Story
+from kubelab.views.core.frames.choice import PRESS_STEP
 from tests.support.page import Page
 from tests.support.tiers import mark_others
 
@@ -23,7 +24,9 @@ def press(page, command, times=1):
 
 
 def read_screen(page):
-    return page.head["clock"], page.head["sentence"]["text"], page.live.view.picture().svg()
+    # Only a step at the present says which button leads on.
+    text = page.head["sentence"]["text"].removesuffix(f" {PRESS_STEP}")
+    return page.head["clock"], text, page.live.view.picture().svg()
 
 
 def get_label(page):

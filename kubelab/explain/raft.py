@@ -23,7 +23,7 @@ from kubelab.explain.past import read_key_at
 from kubelab.explain.readers.event_reader import read_action
 from kubelab.explain.story import Story, get_story
 from kubelab.explain.wording.titles import write_label
-from kubelab.sim.interface.plurals import format_count
+from kubelab.sim.interface.plurals import format_count, join_names
 from kubelab.sim.kernel import SECOND, Event
 
 USER_CLIENT = "you/etcd"
@@ -126,8 +126,10 @@ def describe_step(cluster: ClusterLike, event: Event) -> Caption | None:
         why = f"A majority has voted for it, and term {detail['term']} begins."
         return Caption(f"{member} is elected as the etcd leader", why)
     if step == REQUEST:
-        title, but, why = cluster.tell(event).partition(", but ")
-        return Caption(title, f"However, {why}") if but else None
+        if "lost" not in detail or "index" not in detail or "revision" in detail:
+            return None
+        title = f"{member} appends your {CALLS[event.verb]} to its log as entry {detail['index']}"
+        return Caption(title, f"However, the entry does not reach {join_names(detail['lost'])}.")
     if step == COMMIT and member == USER_CLIENT:
         steps = reversed(list_recent_steps(cluster, event.id))
         commit = next((one for one in steps if "author" in one.detail), None)

@@ -231,7 +231,7 @@ class Stage:
         results = checks.run_checks(runner, self.before)
         if failure := next((one for one in results if not one.holds), None):
             leftovers.explain_failure(failure, runner, self.before)
-        self._checked_work, self._unmet_check = work, failure and failure.hinted_check
+        self._checked_work, self._unmet_check = work, failure.hinted_check if failure else None
         return results
 
     def find_unmet_check(self) -> Check | None:

@@ -65,11 +65,14 @@ def get_open_experiment(view: View) -> Experiment | None:
     return experiment if experiment and experiment.is_open(view) else None
 
 
-def add_experiment(head: dict[str, Any], view: View, question: Mapping[str, object]) -> None:
+def add_experiment(
+    head: dict[str, Any], view: View, question: Mapping[str, object], frame: Mapping[str, Any]
+) -> None:
     """Add a question or its verdict to a header, and hide what would give the answer away."""
     if view.desk.experiment is None:
         return
-    head["experiment"] = view.desk.experiment.add_advice(view, question, is_preview=head["preview"])
+    is_preview = bool(head["preview"] or frame.get("what_if"))
+    head["experiment"] = view.desk.experiment.add_advice(view, question, is_preview=is_preview)
     if head["console"] and view.desk.experiment.hides_output(view):
         head["console"]["output"] = ""
     if head["console"] and "options" in question and not head["preview"]:

@@ -51,7 +51,6 @@ class Reader:
             self.typed.append((mention["line"], journal.last_error))
         elif mention["name"]:
             assert self.page.use("name", mention["name"]) == ""
-            press_end(self.page)
         elif mention["kind"] or mention["pod"]:
             self._click_item(mention["kind"] or "pod", "client" if mention["pod"] else "")
         elif mention["delete"]:

@@ -116,3 +116,12 @@ def test_advice_goes_with_another_change_and_a_verdict_with_a_wait():
     page.ask("undo")
     type_command(page, "skip 2m")
     assert page.head["experiment"] == {"suggestion": load("scheduler/stopped").suggestion}
+
+
+def test_a_verdict_does_not_stand_below_another_scoring():
+    page = finish("scheduler/taint")
+    (scoring,) = (one for one in Reader(page).list_controls() if one["label"] == "Scoring")
+    assert page.use(scoring["name"], scoring["options"][1]) == ""
+    assert list(page.head["experiment"]) == ["suggestion"]
+    assert page.use(scoring["name"], scoring["value"]) == ""
+    assert "evidence" in page.head["experiment"]

@@ -128,7 +128,7 @@ class Renderer:
             top = header.build_header(view, frame, words, question, has_causes=has_causes)
             with use_names_of(view.cluster):
                 top |= dispatch.describe_controls(view, frame, picture)
-            add_experiment(top, view.owner, question)
+            add_experiment(top, view.owner, question, frame)
             if view.origin is not None:
                 changed = find_changed_keys(view.origin.picture(), picture)
                 top |= {"mode": "fork", "differs": keep_outermost(picture, changed)}

@@ -69,6 +69,8 @@ def test_the_front_page_asks_three_questions_on_its_first_screen(visit):
         assert "You were right" in predict(page, load(name).lettered[QUESTIONS[name]])
         assert is_in_sight(page.locator(VERDICT))
     assert count_bytes(Files.sent) <= 200e3
+    page.set_viewport_size({"width": 1366, "height": 650})
+    assert find_outside_window(page, ".shown figcaption a") == []
     page.set_viewport_size({"width": 360, "height": 640})
     page.wait_for_function("document.documentElement.scrollWidth === 360")
     page.evaluate("scrollTo(0, 0)")

@@ -22,6 +22,7 @@ from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_po
 from kubelab.control_plane.scheduler.schedule_one import run_pre_filter
 from kubelab.control_plane.scheduler.tally import get_fault_key, to_rejection
 from kubelab.control_plane.scheduler.whatif.factors import FIT, Factor, find_filter_factors
+from kubelab.control_plane.scheduler.whatif.node_states import find_node_state
 from kubelab.control_plane.scheduler.whatif.rejections import iter_filter_rejections
 from kubelab.explain.readers.affinity import AffinityReader
 from kubelab.explain.readers.rejections import (
@@ -206,6 +207,7 @@ def _describe_briefly(obstacle: Obstacle, rejection: Record) -> str:
     if plugin == "TaintToleration":
         further = [one for one in factors if one.key != rejection["taint"]["key"]]
         taints = dict.fromkeys(map(format_taint, further))
+        fault += _describe_node_state(obstacle, rejection["taint"]["key"])
         fault += _describe_near_toleration(pod, rejection["taint"]["key"])
         return f"{fault}, as well as {join_names(taints)}" if taints else fault
     if plugin == "NodeAffinity":
@@ -240,6 +242,13 @@ def _describe_near_toleration(pod: PodInfo, key: str) -> str:
         for one in near
     ]
     return f" (the pod tolerates only {join_names(names)})" if names else ""
+
+
+def _describe_node_state(obstacle: Obstacle, taint: str) -> str:
+    """Name the condition for which the node controller has set a taint on all of the nodes."""
+    states = [find_node_state(obstacle.scene.nodes.get(name), taint) for name in obstacle.nodes]
+    state = states[0] if all(states) else None
+    return f", because {state.cause} ({state.condition}={state.status})" if state else ""
 
 
 def _describe_sizes(obstacle: Obstacle, *, has_holders: bool) -> str:

@@ -28,6 +28,7 @@ from kubelab.control_plane.scheduler.whatif.minimal_changes import (
     generate_contested_solutions,
     generate_solution_rounds,
 )
+from kubelab.control_plane.scheduler.whatif.node_states import find_node_state
 from kubelab.control_plane.scheduler.whatif.trial import Change, Trial
 from kubelab.control_plane.scheduler.whatif.workload import WorkloadTrial
 from kubelab.explain.health import inference
@@ -275,10 +276,15 @@ def get_target_and_patch(step: Step) -> tuple[str, Obj]:
 
 
 def _build_node_step(trial: Trial, change: Change, name: str) -> Step:
-    if change.node is recover_node:
-        return RepairStep(name)
     known = trial.cache.get(name)
     assert known is not None and known.obj is not None and change.node is not None
+    if change.node is recover_node:
+        if any(find_node_state(known.obj, taint.key) for taint in known.taints):
+            return RepairStep(name)
+        kept = recover_node(known.obj)["spec"]["taints"]
+        keys = dict.fromkeys(one["key"] for one in known.obj["spec"]["taints"] if one not in kept)
+        command = f"kubectl taint node {name} {' '.join(f'{key}-' for key in keys)}"
+        return PatchStep("Node", "", name, freeze({"spec": {"taints": kept}}), command)
     if change.node is uncordon_node:
         patch = freeze({"spec": {"unschedulable": None}})
         return PatchStep("Node", "", name, patch, f"kubectl uncordon {name}")

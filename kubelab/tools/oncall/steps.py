@@ -11,6 +11,7 @@ import shlex
 from typing import Any, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.helpers.podstatus import is_true
 from kubelab.api.objects import Obj, namespace_of, thaw, without
 from kubelab.api.patching.strategic import strategic_merge_patch
 from kubelab.api.rest import STRATEGIC_PATCH, build_url, resolve_kind
@@ -111,14 +112,22 @@ class DeleteStep(NamedTuple):
 
 
 class RepairStep(NamedTuple):
-    """Bring a failed machine back."""
+    """Bring a failed machine back, or end its shortage of disk space or process IDs."""
 
     node: str
     command: str = ""
 
     def carry_out(self, cluster: ClusterLike, query: str = "") -> Any:
-        """Power the machine on."""
-        return None if query else cluster.faults.start_node(self.node)
+        """Undo the fault that the node's conditions point to."""
+        if query:
+            return
+        status = cluster.moment().get("Node", self.node).get("status")
+        if is_true(status, "DiskPressure"):
+            cluster.faults.free_disk(self.node)
+        if is_true(status, "PIDPressure"):
+            cluster.faults.free_pids(self.node)
+        if not is_true(status, "Ready"):
+            cluster.faults.start_node(self.node)
 
 
 class JoinStep(NamedTuple):

@@ -18,6 +18,7 @@ from kubelab.control_plane.scheduler.backend.cache import NodeInfo
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_pod
 from kubelab.control_plane.scheduler.plugins.nodeunschedulable import CORDON
 from kubelab.control_plane.scheduler.whatif.claim_changes import claim_changes
+from kubelab.control_plane.scheduler.whatif.node_states import find_node_state
 from kubelab.control_plane.scheduler.whatif.trial import (
     Change,
     NewNode,
@@ -85,11 +86,12 @@ def generate_node_changes(trial: Trial) -> Iterator[Change]:
     cordoned = [node.name for node in nodes if node.unschedulable]
     if cordoned:
         yield Change("uncordon {}", UNCORDON, on=tuple(cordoned), node=uncordon_node)
-    unhealthy = [
-        node.name for node in nodes if any(_is_unhealthy_taint(taint) for taint in node.taints)
-    ]
-    if unhealthy:
-        yield Change("make {} Ready", REPAIR, on=tuple(unhealthy), node=recover_node)
+    unhealthy: dict[str, list[str]] = {}
+    for node in nodes:
+        if repair := _describe_repair(node):
+            unhealthy.setdefault(repair, []).append(node.name)
+    for repair, names in unhealthy.items():
+        yield Change(repair, REPAIR, on=tuple(names), node=recover_node)
     required = _get_required_labels(trial.pod["spec"])
     if required and not any(key.startswith(RESERVED_LABEL_PREFIXES) for key in required):
         lacking = [node.name for node in nodes if not _has_labels(node, required)]
@@ -199,6 +201,15 @@ def _set_priority(name: str, value: int, spec: Spec) -> None:
 def _is_unhealthy_taint(taint: Taint) -> bool:
     hard = taint.effect in (NO_SCHEDULE, NO_EXECUTE)
     return hard and taint.key.startswith(UNHEALTHY_TAINT_PREFIXES) and taint.key != CORDON.key
+
+
+def _describe_repair(node: NodeInfo) -> str:
+    """Say what would take the taints of an unhealthy node away, with `{0}` for its name."""
+    repairs = []
+    for taint in filter(_is_unhealthy_taint, node.taints):
+        state = find_node_state(node.obj, taint.key)
+        repairs.append(state.repair if state else f"remove the taint {taint.key} from {{0}}")
+    return " and ".join(dict.fromkeys(repairs))
 
 
 def _without_taints(node: Obj, gone: Callable[[Any], bool]) -> Obj:

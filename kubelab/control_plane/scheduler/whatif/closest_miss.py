@@ -11,6 +11,7 @@ from typing import Any
 
 from kubelab.api.helpers.amounts import format_amount
 from kubelab.control_plane.scheduler.framework.interface import Status
+from kubelab.control_plane.scheduler.whatif.node_states import NODE_STATES
 
 
 def describe_closest_miss(status: Status) -> str:
@@ -38,6 +39,9 @@ def _describe_resources(detail: Any) -> str:
 
 def _describe_taint(detail: Any) -> str:
     taint = detail["taint"]
+    if state := NODE_STATES.get(taint["key"]):
+        # A toleration would only send the pod to a node that cannot run it.
+        return state.goal
     value = f"={taint['value']}" if taint["value"] else ""
     return f"a toleration of {taint['key']}{value}:{taint['effect']}"
 

@@ -4,13 +4,22 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.amounts import format_resource
 from kubelab.api.helpers.nodeaffinity import pod_matches_node
 from kubelab.api.helpers.status_conditions import get_condition, is_ready
 from kubelab.api.objects import Obj, get, labels_of, name_of
 from kubelab.explain.health.inference import Stored
-from kubelab.explain.health.problems import Problem
+from kubelab.explain.health.problems import Problem, Problems
 from kubelab.sim.interface.plurals import join_names
+
+
+def describe_blocker(cluster: ClusterLike, event: int, pod: Obj) -> str:
+    """Name the lasting fault of another object, such as a claim, that keeps a pod off all nodes."""
+    problems = Problems(cluster, event)
+    problem = None if problems.hides_causes else problems.find_for(pod)
+    # The pod's own problem only repeats the scheduler's message.
+    return problem.root.brief if problem and problem.cause and problem.is_lasting else ""
 
 
 def describe_first_rejection(stored: Stored, root: Problem, pod: Obj) -> str:

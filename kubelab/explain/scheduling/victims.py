@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from kubelab.api.objects import get
-from kubelab.explain.readers.rejections import Record
+from kubelab.explain.readers.rejections import Record, explain_no_preemption
 from kubelab.explain.scheduling.scene import SchedulingScene, name_pods
 from kubelab.explain.sentences import to_upper
 from kubelab.sim.interface.plurals import join_names
@@ -18,6 +18,12 @@ COMPARISONS = {
     "start_time": "{rival} would lose {pods}, which started earlier",
     "chance": "{rival} would have cost the same and chance decided",
 }
+
+
+def explain_missing_victims(scene: SchedulingScene, decision: Record) -> str:
+    """Say why a pod that fits no node preempts nothing, if the scheduler has recorded that."""
+    obstacle = None if scene.hides_causes else get(decision, "preemption", "obstacle")
+    return f"{to_upper(explain_no_preemption(obstacle))}." if obstacle else ""
 
 
 def explain_victims(scene: SchedulingScene, decision: Record) -> dict[str, Any] | None:

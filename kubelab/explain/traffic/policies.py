@@ -62,6 +62,15 @@ def describe_rule(gate: Obj, rule: Obj) -> str:
     return f"{'from' if is_ingress else 'to'} {peers}{ports}"
 
 
+def describe_drop(gate: Obj, packet: str) -> str:
+    """Say which policies have dropped a packet. `explain_drop` says how it misses their rules."""
+    names = ", ".join(split_name(key)[1] for key in gate["policies"])
+    return (
+        f"NetworkPolicy {names} drops the {packet} because no {gate['direction']} rule for pod "
+        f"{split_name(gate['pod'])[1]} allows it."
+    )
+
+
 def explain_drop(gate: Obj, client: str = "the client") -> str:
     """Say in a sentence how a connection differs from what the policies allow."""
     rule, is_ingress = gate["rules"][0], gate["direction"] == "ingress"

@@ -24,6 +24,7 @@ from kubelab.sim.kernel import Event
 from kubelab.sim.records.passages import SCHEMA, Stage, is_own_request
 from kubelab.views.api_server_view.marks import list_marks
 from kubelab.views.core.desk import get_desk
+from kubelab.views.core.spoilers import hides_drawings
 
 MUTATOR_KINDS = ("LimitRange", "MutatingWebhookConfiguration", "MutatingAdmissionPolicyBinding")
 # Only this many of the user's requests are read, and as many of the components'.
@@ -57,7 +58,7 @@ def choose_request(cluster: ClusterLike, target: Target | None) -> Choice | None
     starts = [trace[one - 1] for one in list_requests(cluster, size, floor)]
     if unrecorded := _find_unrecorded(cluster, starts, floor, size, target):
         return unrecorded
-    if history.hides_causes:
+    if hides_drawings(cluster):
         # Why a controller's or an app's request fails is what the learner has to find out.
         starts = [one for one in starts if one.actor == "you"]
     chosen = _choose_for(cluster, starts, target) if target else _choose_latest(cluster, starts)

@@ -38,6 +38,7 @@ from kubelab.views.core.inspection.request_names import (
     name_sender,
 )
 from kubelab.views.core.inspection.yaml_lines import format_value
+from kubelab.views.core.spoilers import hides_drawings
 
 MAX_CACHED_REQUESTS, MAX_LISTED_CHANGES, MAX_LISTED_LENGTH = 8, 100, 40
 # These stages are rare, and take the row of the one that they replace.
@@ -73,7 +74,7 @@ def list_stops(cluster: ClusterLike, choice: Choice | None) -> list[Stop]:
         return []
     first, last = trace[choice.first - 1], trace[choice.last - 1]
     # After a rewind, the same IDs can belong to other events.
-    known, version = cluster.caches.of(_Cache).stops, (first, last, cluster.history.hides_causes)
+    known, version = cluster.caches.of(_Cache).stops, (first, last, hides_drawings(cluster))
     if choice not in known or known[choice][0] != version:
         if len(known) >= MAX_CACHED_REQUESTS:
             known.clear()
@@ -130,7 +131,7 @@ def _iter_unrecorded(sent: Event, last: Event) -> Iterator[Stop]:
 
 
 def _iter_stops(cluster: ClusterLike, passage: Passage) -> Iterator[Stop]:
-    if cluster.history.hides_causes:
+    if hides_drawings(cluster):
         passage = _hide_causes(passage)
     start, sender = cluster.trace[passage.events[0] - 1], name_sender(cluster, passage)
     scenes = list(_iter_scenes(cluster, passage, sender))

@@ -24,6 +24,7 @@ from kubelab.views.controllers_view.work import get_holder
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.frames.account import Account
 from kubelab.views.core.inspection.etcd_journal import REGISTRY
+from kubelab.views.core.spoilers import hides_drawings
 from kubelab.views.core.view import View
 from kubelab.views.etcd_view.names import name_key
 from kubelab.views.etcd_view.own_writes import explain_undoing
@@ -45,7 +46,7 @@ def give_account(view: View, cursor: Cursor) -> Account:
 def _describe_outage(view: View, cursor: Cursor) -> Account | None:
     outage, chosen = get_outage(view.cluster, cursor.event), view.options["controller"]
     own = f"{OPERATOR}{chosen}"
-    if view.cluster.history.hides_causes:
+    if hides_drawings(view.cluster):
         return None
     if own in view.cluster.world.components:
         return Account(f"{describe_actor(own)} is stopped") if outage.affects(own) else None

@@ -36,6 +36,7 @@ from kubelab.views.controllers_view.work import (
 )
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.spoilers import hides_drawings
 
 # How far to look back for the work that no chapter tells, in reconciliations of one controller.
 MAX_RECENT = 40
@@ -209,7 +210,7 @@ def _add_resting_rows(
 
 def _add_holds(cluster: ClusterLike, cursor: Cursor, told: Sequence[Hold], cast: Cast) -> None:
     """Say what rows wait for. A chapter does not give away a hold that a later one tells."""
-    is_secret = cluster.history.hides_causes or get_journal(cluster).is_task
+    is_secret = hides_drawings(cluster) or get_journal(cluster).is_task
     known = {(one.subject, one.reason) for one in told}
     for hold in list_holds(cluster, cursor.event) if cast.parts else ():
         part = cast.parts.get(get_slot(get_holder(hold), hold.subject))

@@ -19,6 +19,7 @@ from kubelab.sim.kernel import SECOND, parse_timestamp
 from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.running.idle import is_settled
 from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.spoilers import hides_drawings
 
 STUCK_AFTER_NS = 10 * SECOND
 
@@ -43,7 +44,7 @@ def list_problems(cluster: ClusterLike, cursor: Cursor) -> list[dict[str, str]]:
 def _iter_route_problems(problems: Problems, *, is_at_rest: bool) -> Iterator[Problem]:
     """Yield the first fault of each Ingress, Gateway and HTTPRoute."""
     # In a task, the fault may be the one to find. An imported cluster lacks some objects.
-    if not problems.has_api or problems.hides_causes or problems.cluster.imported:
+    if not problems.has_api or hides_drawings(problems.cluster) or problems.cluster.imported:
         return
     for kind in routes.ROUTING_KINDS:
         for obj in routes.list_objects(problems, kind):

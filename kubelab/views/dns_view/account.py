@@ -6,6 +6,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY
 from kubelab.explain.chapters.chapter import STEP, Chapter
 from kubelab.explain.endings.record import Connection
+from kubelab.explain.health.components import describe_dns
 from kubelab.explain.past import find_object
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.records.actions import has_changes
@@ -53,7 +54,7 @@ def build_account(view: View, cursor: Cursor) -> Account:
         return Account(ending.title, ending.why, reloads, is_broken, tells_ending=True)
     if health.is_starting(cluster, cursor):
         return Account("CoreDNS has not started yet", "The cluster is new.")
-    if outage := health.describe_dns(cluster, cursor):
+    if outage := describe_dns(cluster, cursor.event, cursor.read_store(cluster)):
         return Account(outage, is_failure=True)
     if reloads:
         return Account("CoreDNS has begun to use its new Corefile", events=reloads)

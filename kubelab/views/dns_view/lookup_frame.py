@@ -24,6 +24,7 @@ from kubelab.views.core.desk import get_desk
 from kubelab.views.core.drawing.evidence import cite
 from kubelab.views.core.drawing.palette import get_label
 from kubelab.views.core.drawing.workload_colors import get_workload_tone
+from kubelab.views.core.spoilers import hides_drawings
 from kubelab.views.dns_view.chain import read_chain
 from kubelab.views.dns_view.dns_way import find_chosen_pod
 from kubelab.views.dns_view.query_path import find_arrow, read_path
@@ -121,7 +122,7 @@ def build_lookup_frame(
     if focus.verb == "resolved" and kind == "result":
         verdict = judge_lookup(record)
     events = _read_queries(data, record, focus, verdict.cause if verdict else None)
-    if cluster.history.hides_causes and data["path"]["plugin"] != "forward":
+    if hides_drawings(cluster) and data["path"]["plugin"] != "forward":
         # The error would name the plugin that the learner has to find.
         data["path"]["error"] = ""
     data["sentence"], data["actor"], data["who"] = narrate_step(data, cluster, focus)
@@ -174,7 +175,7 @@ def _read_chain(
     experiment = get_desk(cluster).experiment
     is_asked = experiment and experiment.tab == "dns" and root.id <= experiment.since
     # The lines of the Corefile would answer a question, or show the fault that a task is about.
-    if data["hide"] or is_asked or cluster.history.hides_causes or not data["path"]["handled"]:
+    if data["hide"] or is_asked or hides_drawings(cluster) or not data["path"]["handled"]:
         return
     if data["step"] in ("file", "names", "way"):
         return

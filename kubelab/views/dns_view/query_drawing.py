@@ -5,6 +5,7 @@ from __future__ import annotations
 from itertools import chain, groupby, repeat
 from typing import Any, NamedTuple
 
+from kubelab.explain.traffic.policies import describe_drop
 from kubelab.sim.interface.plurals import join_names
 from kubelab.views.core.drawing.diagram import (
     draw_card,
@@ -25,10 +26,7 @@ from kubelab.views.core.frames.words import plural
 from kubelab.views.dns_view.coredns_drawing import Frame
 from kubelab.views.dns_view.query_path import get_recorded
 from kubelab.views.dns_view.stage_words import explain_order
-from kubelab.views.request_parts.hops import (
-    OUTSIDE,
-    describe_drop,
-)
+from kubelab.views.request_parts.hops import OUTSIDE
 from kubelab.views.request_parts.lookups import RESULTS, Query
 
 # The width of a query's result.
@@ -269,7 +267,7 @@ def _explain_path(data: Frame) -> str:
         return f"No Service selects {join_names(data['unexposed'])}, so no record changes."
     for gate in path["gates"]:
         if not gate["passed"]:
-            return describe_drop(gate, "query")
+            return describe_drop(gate["record"], "query")
     if data["hops"] and data["service"]["key"] and not (data["service"]["exists"] or path["dnat"]):
         return f"The query never reaches CoreDNS: no Service has the address {path['nameserver']}."
     if path["failure"]:

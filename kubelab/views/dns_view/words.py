@@ -8,6 +8,7 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.captions import Caption
 from kubelab.explain.traffic.dns.record import describe_response
+from kubelab.explain.traffic.policies import describe_drop
 from kubelab.network.dns.trail import Outcome, read_trail
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import Event
@@ -18,7 +19,7 @@ from kubelab.views.dns_view.origin import (
 )
 from kubelab.views.dns_view.query_path import get_recorded
 from kubelab.views.dns_view.stage_words import explain_order
-from kubelab.views.request_parts.hops import describe_drop, describe_refusal
+from kubelab.views.request_parts.hops import describe_refusal
 from kubelab.views.request_parts.lookups import (
     describe_event,
     name_resolver,
@@ -37,7 +38,7 @@ def join_records(records: list[str], total: int) -> str:
 def narrate_step(data: dict[str, Any], cluster: ClusterLike, event: Event) -> Narration:
     for gate in data["path"]["gates"]:
         if not gate["passed"] and gate["fact"]["event"] == event.id:
-            return Narration(describe_drop(gate, "query"), "api", "NetworkPolicy")
+            return Narration(describe_drop(gate["record"], "query"), "api", "NetworkPolicy")
     narration = describe_event(cluster, event, data["pod"])
     text = _describe_step(data, event)
     return narration._replace(text=text) if text or event.verb == "resolved" else narration
@@ -120,7 +121,7 @@ def _describe_lookup(data: dict[str, Any]) -> Words:
         total = sum(query["records"] for query in data["questions"])
         alt += f" Result: {join_records(data['answers'], total).rstrip('.') or data['result']}."
     for gate in data["path"]["gates"]:
-        alt += "" if gate["passed"] else f" {describe_drop(gate, 'query')}"
+        alt += "" if gate["passed"] else f" {describe_drop(gate['record'], 'query')}"
     sentence, actor, who = data["sentence"], data["actor"], data["who"]
     tables = tuple(table for table in _build_tables(data) if table.rows)
     result = Caption(*data["stage"]) if data["stage"] else None

@@ -14,6 +14,7 @@ from kubelab.explain.records.holds import list_holds
 from kubelab.sim.records.reason_names import Reason
 from kubelab.views.core.drawing.evidence import Fact, cite_key
 from kubelab.views.core.inspection.etcd_journal import Entry, Journal, get_key_of
+from kubelab.views.core.spoilers import hides_drawings
 
 READY, RENEW_TIME = "status.conditions[Ready].status", "spec.renewTime"
 # This many renewals show that they used to be regular.
@@ -51,7 +52,7 @@ def find_silent_node(cluster: ClusterLike, event: int) -> SilentNode | None:
 
 def find_unnoticed_node(cluster: ClusterLike, event: int) -> SilentNode | None:
     """Return a silent node that no chapter has told of. In a task, the learner has to find it."""
-    return None if cluster.history.hides_causes else find_silent_node(cluster, event)
+    return None if hides_drawings(cluster) else find_silent_node(cluster, event)
 
 
 def describe_silence(cluster: ClusterLike, node: SilentNode, revision: int) -> Silence | None:

@@ -18,6 +18,7 @@ from kubelab.sim.links import get_role
 from kubelab.views.core.drawing.evidence import OPERATIONS, read_field
 from kubelab.views.core.drawing.palette import get_label
 from kubelab.views.core.inspection.etcd_journal import Entry, Journal
+from kubelab.views.core.spoilers import hides_drawings
 from kubelab.views.etcd_view.fields import ADDED, REMOVED
 
 # A node's name must stay whole until it is drawn, where it is shortened among the others.
@@ -130,7 +131,7 @@ def _summarize_value(
     if value["kind"] == "EndpointSlice" and isinstance(value.get("endpoints") or [], list):
         return f"{OPERATIONS['ready endpoints']([value.get('endpoints')])} ready"
     # A task can ask for one of the values, so there the learner has to open the write.
-    shows_data = not cluster.history.hides_causes
+    shows_data = not hides_drawings(cluster)
     if is_new:
         return _summarize_new(value, shows_data=shows_data)
     if (key, revision) not in journal.updates:

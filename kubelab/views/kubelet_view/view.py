@@ -20,6 +20,7 @@ from kubelab.api.references import NameOrObject
 from kubelab.explain.chapters.chapter import CHAPTER, ENDING, STATE, STEP, Chapter
 from kubelab.explain.chapters.subjects import find_final_pod, is_request_step, list_pods
 from kubelab.explain.cut import Cut
+from kubelab.explain.health.components import describe_node, describe_unattended
 from kubelab.explain.health.problems import Problems
 from kubelab.explain.past import find_object
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
@@ -47,7 +48,6 @@ from kubelab.views.core.drawing.workload_colors import get_workload_colors
 from kubelab.views.core.frames.absence import Bystander
 from kubelab.views.core.frames.account import Account, Component
 from kubelab.views.core.frames.words import Table, Words, plural
-from kubelab.views.core.inspection import health
 from kubelab.views.core.inspection.arrivals import find_arrival, list_kubelet_work
 from kubelab.views.core.inspection.decisions import is_decision
 from kubelab.views.core.inspection.topic import Topic
@@ -74,7 +74,6 @@ from kubelab.views.kubelet_view.life import (
     get_pod,
     to_cri_name,
 )
-from kubelab.views.scheduler_view.queue import find_obstacle
 
 # CRI calls that only query state.
 QUERY_CALLS = ("pod_sandbox_status", "image_status")
@@ -287,7 +286,7 @@ def _describe_life(
                 data["unschedulable"] = reason
             else:
                 data["obstacle"] = f"The scheduler reports: {shorten_error(reason)}."
-        elif obj and (obstacle := find_obstacle(cluster, cursor.event, obj)):
+        elif obj and (obstacle := describe_unattended(cluster, cursor.event, obj)):
             data["obstacle"] = obstacle
     runtime = cluster.world.components.get(f"runtime/{life['node']}")
     if life["node"] and runtime is None and "kubelets" in cluster.world.components:
@@ -705,10 +704,7 @@ def give_account(view: View, cursor: Cursor) -> Account:
     if not pod and (node := str(view.options.get("node") or "")):
         pod = Topic(cluster, Cursor(event, 0)).find_pod_on(node)
         if not pod:
-            # In a task, finding a broken node is the learner's job.
-            outage = (
-                "" if cluster.history.hides_causes else health.describe_node(cluster, cursor, node)
-            )
+            outage = describe_node(cluster, cursor.event, node)
             return Account(outage or f"Node {node} has no pods", is_failure=bool(outage))
     pod = pod or choose_pod(cluster, cursor)
     if not pod:

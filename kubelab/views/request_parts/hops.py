@@ -172,14 +172,6 @@ def shorten_policy_names(decision: PolicyVerdict) -> str:
     return ", ".join(key.rpartition("/")[2] for key in decision["policies"])
 
 
-def describe_drop(decision: PolicyVerdict, packet: str) -> str:
-    """Explain why a NetworkPolicy dropped a packet."""
-    return (
-        f"NetworkPolicy {shorten_policy_names(decision)} drops the {packet} because no "
-        f"{decision['direction']} rule for pod {decision['pod'].rpartition('/')[2]} allows it."
-    )
-
-
 def describe_refusal(event: Event) -> str:
     """Describe the arrival of a refusal from another node. Return "" for any other event."""
     detail = event.detail

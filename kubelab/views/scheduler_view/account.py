@@ -8,6 +8,7 @@ from kubelab.api.clusterlike import SnapshotLike
 from kubelab.api.helpers.podstatus import is_true
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.explain.chapters.chapter import STEP
+from kubelab.explain.health.components import describe_scheduler, describe_unattended
 from kubelab.explain.index import index_of
 from kubelab.explain.scheduling.attempts import ATTEMPTS, find_attempt
 from kubelab.explain.scheduling.obstacles import describe_no_fit_at
@@ -20,9 +21,7 @@ from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.frames.absence import Bystander
 from kubelab.views.core.frames.account import Account
 from kubelab.views.core.frames.words import plural
-from kubelab.views.core.inspection import health
 from kubelab.views.core.view import View
-from kubelab.views.scheduler_view import queue
 from kubelab.views.scheduler_view.replicas import is_active
 from kubelab.views.scheduler_view.waiting import explain_unqueued
 
@@ -39,11 +38,7 @@ def give_account(view: View, cursor: Cursor) -> Account:
     if waiting:
         pod = next((one for one in waiting if key_of(one) == cursor.pod), waiting[0])
         return _describe_waiting(view, cursor, pod)
-    # In a task, finding a broken scheduler is the learner's job.
-    outage = (
-        "" if view.cluster.history.hides_causes else health.describe_scheduler(view.cluster, cursor)
-    )
-    if outage:
+    if outage := describe_scheduler(view.cluster, cursor.event, cursor.read_store(view.cluster)):
         return Account(outage, is_failure=True)
     attempts = [one for one in _list_attempts(view, cursor) if one.detail.get("node")]
     if attempts := [one for one in attempts if one.detail["pod"] == (wanted or one.detail["pod"])]:
@@ -111,11 +106,7 @@ def _describe_waiting(view: View, cursor: Cursor, pod: Obj) -> Account:
     cluster, name, store = view.cluster, name_of(pod), cursor.read_store(view.cluster)
     if outcome := explain_unqueued(cluster, cursor.event, store, key_of(pod)):
         return Account(outcome.title, outcome.why, is_failure=outcome.is_failure)
-    # In a task, finding a broken scheduler is the learner's job.
-    obstacle = (
-        "" if cluster.history.hides_causes else queue.find_obstacle(cluster, cursor.event, pod)
-    )
-    if obstacle:
+    if obstacle := describe_unattended(cluster, cursor.event, pod):
         return Account(
             f"No scheduler takes pod {name}", obstacle, is_failure=True, tells_ending=True
         )

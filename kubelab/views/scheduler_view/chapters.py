@@ -14,6 +14,7 @@ from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import get, key_of
 from kubelab.explain.chapters.chapter import CHAPTER, STATE, STEP
 from kubelab.explain.chapters.outline import WAVE_GAP_NS
+from kubelab.explain.health.components import find_scheduler_outage
 from kubelab.explain.index import index_of
 from kubelab.explain.past import find_object
 from kubelab.explain.scheduling.attempts import ATTEMPTS, find_attempt, get_event_pod
@@ -25,7 +26,6 @@ from kubelab.sim.trace import Trace
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.chips import CHIP
 from kubelab.views.core.drawing.workload_colors import get_workload_colors
-from kubelab.views.core.inspection import health
 from kubelab.views.core.inspection.topic import Topic
 from kubelab.views.core.kind import SWEEP
 from kubelab.views.core.stepping import by_stage, cursors
@@ -168,7 +168,7 @@ def _choose_pod(view: View, cursor: Cursor) -> str:
         return clicked if is_pod else _find_last_replica(cluster, cursor, clicked)
     start = find_story_span(cluster, cursor.event)[0]
     last = _choose_latest(view, cursor, start)
-    is_broken = health.describe_scheduler(cluster, cursor)
+    is_broken = find_scheduler_outage(cluster, cursor.event)
     if is_broken or not (key or last or topic.apps):
         waiting = [key_of(pod) for pod in store.list("Pod") if not get(pod, "spec", "nodeName")]
         since = find_previous_display(cluster, cursor.event)

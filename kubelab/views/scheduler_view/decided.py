@@ -17,16 +17,14 @@ from kubelab.api.objects import Obj, get, key_of
 from kubelab.control_plane.scheduler.decision import NOMINATED
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_pod
 from kubelab.control_plane.scheduler.plugins.interpodaffinity import REASON_ANTI_AFFINITY
-from kubelab.explain.health.problems import Problems
+from kubelab.explain.health.placement import describe_blocker
 from kubelab.explain.index import index_of
-from kubelab.explain.readers.rejections import explain_no_preemption
 from kubelab.explain.scheduling.admissions import explain_admissions
 from kubelab.explain.scheduling.attempts import get_event_pod, is_decision
 from kubelab.explain.scheduling.leads import DEFAULT_REQUESTS, measure_lead
 from kubelab.explain.scheduling.outcome import explain_outcome
 from kubelab.explain.scheduling.scene import RESOURCES, is_old_revision
-from kubelab.explain.scheduling.victims import explain_victims
-from kubelab.explain.sentences import to_upper
+from kubelab.explain.scheduling.victims import explain_missing_victims, explain_victims
 from kubelab.explain.story import find_story_span
 from kubelab.explain.wording.scheduling import describe_failure, describe_filtering, explain_pass
 from kubelab.sim.interface.plurals import get_natural_sort_key
@@ -160,11 +158,7 @@ def _describe_waits(
         return {}
     # At first, every claim lacks its volume, which is no fault.
     is_overdue = cluster.trace[cursor.event - 1].ns - record.event.ns > SECOND
-    problem = None
-    if (is_unchecked or is_overdue) and not cluster.history.hides_causes:
-        problem = Problems(cluster, cursor.event).find_for(pod)
-    # The pod's own problem only repeats the scheduler's message.
-    root = problem.root.brief if problem and problem.cause and problem.is_lasting else ""
+    root = describe_blocker(cluster, cursor.event, pod) if is_unchecked or is_overdue else ""
     if is_unchecked:
         return {"blocker": root}
     claims = [key.rpartition("/")[2] for key in record.get("claims")]
@@ -240,7 +234,7 @@ def describe_decision(scene: Scene, record: DecisionRecord, part: int | None) ->
         is_filtered = record.get("refused") and record.get("ran") and not record.changes
         if is_filtered:
             stage = describe_failure(scene.complete(record))
-    obstacle = None if scene.hides_causes else record.get("preemption", "obstacle")
+    no_preemption = explain_missing_victims(scene, record.detail) if done else ""
     data = {
         "event": record.event.id,
         "stage": list(stage) if stage else None,
@@ -266,11 +260,7 @@ def describe_decision(scene: Scene, record: DecisionRecord, part: int | None) ->
         "message": (record.get("message") or "") if done else "",
         "message_source": record.cite("message") if done else None,
         "victims": list(record.get("victims") or ()),
-        **(
-            {"no_preemption": f"{to_upper(explain_no_preemption(obstacle))}."}
-            if done and obstacle
-            else {}
-        ),
+        **({"no_preemption": no_preemption} if no_preemption else {}),
         "nominated": record.get("nominated") or "",
         "changes": record.changes,
         "what_if": bool(record.changes),
@@ -289,7 +279,7 @@ def _order_rules(scene: Scene, record: DecisionRecord) -> list[dict[str, Any]]:
     """Put an anti-affinity that rejects nodes first, because only the first chips may fit."""
     rules, rejections = scene.requirements, (record.get("rejected") or {}).values()
     repels = any(REASON_ANTI_AFFINITY in one.get("reasons", ()) for one in rejections)
-    if repels and not scene.hides_causes:
+    if repels and not scene.hides_drawings:
         return sorted(rules.summary, key=lambda one: one not in rules.repelling)
     return rules.summary
 

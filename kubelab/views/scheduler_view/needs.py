@@ -16,6 +16,7 @@ from kubelab.control_plane.scheduler.whatif.closest_miss import (
     describe_closest_miss,
     needs_larger_node,
 )
+from kubelab.explain.health.components import is_unattended
 from kubelab.explain.past import find_object
 from kubelab.explain.scheduling.attempts import find_attempt
 from kubelab.explain.scheduling.scene import MAX_SEARCHED_NODES, is_old_revision
@@ -29,7 +30,6 @@ from kubelab.views.core.controls.rehearsal import (
     rehearse,
     run_to_end,
 )
-from kubelab.views.scheduler_view.queue import find_obstacle
 from kubelab.views.scheduler_view.replicas import is_active
 from kubelab.views.scheduler_view.rollout import (
     has_starting_replicas,
@@ -149,7 +149,7 @@ def _advance_to_change(cluster: ClusterLike, decision: Event, pod: Obj, until: i
     # Later pods may have taken the room, and the rollout of a change has to keep Ready replicas.
     event = min(until, len(cluster.trace))
     latest = find_object(cluster.at(event=event), "Pod", key_of(pod))
-    is_waiting = latest and is_active(latest) and not find_obstacle(cluster, event, latest)
+    is_waiting = latest and is_active(latest) and not is_unattended(cluster, event, latest)
     if not (is_waiting and find_attempt(cluster, key_of(pod), event) == decision):
         event = decision.id
     is_deployment = (find_workload(pod) or ("",))[0] == "Deployment"

@@ -29,6 +29,7 @@ from kubelab.explain.scheduling.scene import RESOURCES, SchedulingScene
 from kubelab.sim.interface.plurals import get_natural_sort_key, join_names
 from kubelab.views.core.drawing.evidence import Fact, cite_object, compute, constant, read_field
 from kubelab.views.core.frames.words import plural
+from kubelab.views.core.spoilers import hides_drawings
 from kubelab.views.scheduler_view.record import DecisionRecord
 from kubelab.views.scheduler_view.replicas import name_app
 from kubelab.views.scheduler_view.requirements import Requirements, read_requirements
@@ -41,6 +42,7 @@ class Scene(SchedulingScene):
         store = cut.read_store(cluster) if cut else None
         super().__init__(cluster, event, pod, store)
         moment = store or self.moment
+        self.hides_drawings = hides_drawings(cluster)
         self.names = sorted(self.nodes, key=get_natural_sort_key)
         self.requirements = read_requirements(moment, self.pod, event)
         self.budgets: list[Obj] = moment.list("PodDisruptionBudget")
@@ -129,7 +131,7 @@ def describe_node(
     # A count of peers reads as one of replicas, so the pods of other apps are named instead.
     has_others = scene.pod is not None and not all(_is_replica(one, scene.pod) for one in peers)
     return {
-        **({"peer_apps": apps} if has_others and not scene.hides_causes else {}),
+        **({"peer_apps": apps} if has_others and not scene.hides_drawings else {}),
         "name": name,
         "labels": _describe_labels(node, scene.requirements) if node else [],
         **describe_usage(scene, record, name, resource),

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import name_of, namespace_of
+from kubelab.explain.health.components import describe_unattended
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.scheduler_view import draft, preview, queue
+from kubelab.views.scheduler_view import draft, preview
 from kubelab.views.scheduler_view.bars import Frame
 from kubelab.views.scheduler_view.decided import count_steps, describe_decision
 from kubelab.views.scheduler_view.record import (
@@ -44,7 +45,7 @@ def _describe_draft(
         "is_edited": is_edited,
         "is_today": not fork.is_repeat,
         "preview": is_edited and " && ".join(commands),
-        "obstacle": queue.find_obstacle(cluster, cursor.event, fork.pod),
+        "obstacle": describe_unattended(cluster, cursor.event, fork.pod),
         "nomination": "",
         "original_winner": (fork.unchanged.record.detail if is_edited else record.event.detail)[
             "node"

@@ -16,18 +16,14 @@ from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.helpers import devices
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
 from kubelab.control_plane.scheduler.narration import describe_cluster_event, describe_retry_trigger
-from kubelab.control_plane.scheduler.scheduler import Scheduler
-from kubelab.explain.index import index_of
+from kubelab.explain.health.components import describe_unattended, is_unattended
 from kubelab.explain.past import find_object
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
-from kubelab.explain.records.outages import Outages
 from kubelab.explain.scheduling.attempts import find_attempt
 from kubelab.explain.sentences import to_lower
 from kubelab.explain.story import get_story
 from kubelab.explain.wording.titles import describe_reason
 from kubelab.sim.kernel import Event
-from kubelab.sim.records.reason_names import DecisionReason
-from kubelab.sim.records.reasons import get_reason
 from kubelab.views.core.arguments import format_missing_pod
 
 # The number of events to search for pods that were requeued.
@@ -98,63 +94,15 @@ def mark_unattended(
     cluster: ClusterLike, event: int, moment: SnapshotLike, rows: list[dict[str, str]], shown: str
 ) -> None:
     """Correct the state of the other pods whose turn cannot come."""
-    obstacles: dict[str, str] = {}
+    obstacles: dict[str, bool] = {}
     others = (row for row in rows if row["state"] == "active" and row["name"] != shown)
     for row in others:
         if pod := find_object(moment, "Pod", row["name"]):
             name = get(pod, "spec", "schedulerName", default="")
             if name not in obstacles:
-                obstacles[name] = find_obstacle(cluster, event, pod)
+                obstacles[name] = is_unattended(cluster, event, pod)
             if obstacles[name]:
                 row["state"] = "unattended"
-
-
-def find_obstacle(cluster: ClusterLike, event: int, pod: Obj) -> str:
-    """Explain why no scheduler can bind a pod, or return an empty string if one can."""
-    components = cluster.world.components
-    parts = (components[name] for name in components if name.startswith("scheduler"))
-    schedulers = [part for part in parts if isinstance(part, Scheduler)]
-    if not schedulers or cluster.history.followed:
-        return ""
-    if any(name.startswith("outside/") and "scheduler" in name for name in components):
-        return ""
-    wanted = pod["spec"].get("schedulerName") or "default-scheduler"
-    names = [
-        part.name
-        for part in schedulers
-        if wanted in (getattr(part, "profiles", None) or part.settings.build_profiles())
-    ]
-    if not names:
-        return (
-            f"The pod asks for the scheduler {wanted}, but no scheduler has that name. "
-            "Add one, or recreate the pod without spec.schedulerName."
-        )
-    outages = Outages(cluster, event)
-    running = [name for name in names if name not in outages.stopped]
-    if not running:
-        return "The scheduler is stopped, so the pod stays Pending until you start it."
-    if not any(outages.list_reachable(name, outages.servers) for name in running):
-        return "The scheduler cannot reach an API server, so it cannot bind the pod."
-    if not any(map(outages.can_write, running)):
-        return "The API server cannot write to etcd, so the scheduler cannot bind the pod."
-    index = index_of(cluster, "scheduler terms", _get_term_topic)
-    for part in schedulers:
-        if part.name in running and outages.can_write(part.name):
-            last = index.find_last(part.name, event) if part.elects else None
-            if not last or get_reason(cluster.trace[last - 1].detail) == DecisionReason.LEAD:
-                return ""
-    return "The pod stays Pending until a working scheduler acquires the leader Lease."
-
-
-def _get_term_topic(event: Event) -> str:
-    """Return the name of a scheduler that starts, or that gains or loses the leadership."""
-    if not event.target.startswith("scheduler"):
-        return ""
-    is_change = event.verb == "start" or get_reason(event.detail) in (
-        DecisionReason.LEAD,
-        DecisionReason.STOP_LEADING,
-    )
-    return event.target if is_change else ""
 
 
 def _find_requeued(trace: Any, until: int) -> set[str]:
@@ -174,8 +122,9 @@ def describe_rest(cluster: ClusterLike, event: int, pod: Obj, decision: Event) -
     """Say why the scheduler has not tried a rejected pod again, unless it is about to."""
     if pod["spec"].get("nodeName") or find_attempt(cluster, key_of(pod), event) != decision:
         return {}
-    if obstacle := find_obstacle(cluster, event, pod):
-        return {} if cluster.history.hides_causes else {"obstacle": obstacle}
+    if is_unattended(cluster, event, pod):
+        obstacle = describe_unattended(cluster, event, pod)
+        return {"obstacle": obstacle} if obstacle else {}
     if key_of(pod) in _find_requeued(cluster.trace, event):
         return {}
     trigger = describe_retry_trigger(decision.detail)

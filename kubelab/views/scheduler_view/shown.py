@@ -7,6 +7,7 @@ from typing import Any, NamedTuple
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, key_of, uid_of
 from kubelab.explain.chapters.subjects import list_pods
+from kubelab.explain.health.components import is_unattended
 from kubelab.explain.past import find_object
 from kubelab.explain.scheduling.attempts import find_decision, get_event_pod
 from kubelab.explain.story import find_story_span
@@ -16,7 +17,7 @@ from kubelab.views.core.desk import get_desk
 from kubelab.views.core.drawing.stand_ins import get_stand_in_name
 from kubelab.views.core.inspection.topic import Topic, get_app
 from kubelab.views.core.stepping.position import get_subject
-from kubelab.views.scheduler_view import draft, preview, queue
+from kubelab.views.scheduler_view import draft, preview
 from kubelab.views.scheduler_view.nodes import (
     Scene,
 )
@@ -97,7 +98,7 @@ def _load_decision(
     changes = draft.read_changes(options, key)
     if "spec" in changes and pod and not get_stand_in_name(cluster, "scheduler", shown):
         # A scheduler that is cut off does not know the present, so it repeats its last decision.
-        changes["at"] = 0 if queue.find_obstacle(cluster, shown, pod) else shown
+        changes["at"] = 0 if is_unattended(cluster, shown, pod) else shown
     record = preview.load_decision(cluster, event.id, changes)
     record.scene = record.scene or Scene(cluster, event.id, key)
     return record, record.scene

@@ -41,7 +41,7 @@ def find_surprise(
 ) -> Frame | None:
     """Return the `kind` and the `text` of the one line that a placed pod gets, if any."""
     scene, points = shown.scene, data["points"]
-    if scene.hides_causes or scene.pod is None:
+    if scene.hides_drawings or scene.pod is None:
         return None
     if data["total"] > MAX_SEARCHED_NODES:
         # Only this line needs nothing but the record and the nodes' labels.

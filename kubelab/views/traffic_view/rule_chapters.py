@@ -33,6 +33,7 @@ from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.inspection.topic import Topic
+from kubelab.views.core.spoilers import hides_drawings
 from kubelab.views.request_parts.hops import parse_host_port
 from kubelab.views.request_parts.stored_service import (
     describe_ports,
@@ -129,7 +130,7 @@ def read_rule_story(
 def _is_hidden(cluster: ClusterLike, story: Story) -> bool:
     """Check for the boot, the setup of a question, or a cluster whose causes are to be found."""
     history, experiment = cluster.history, get_desk(cluster).experiment
-    if history.hides_causes or history.followed or get_journal(cluster).is_task:
+    if hides_drawings(cluster) or history.followed or get_journal(cluster).is_task:
         return True
     if story.start <= max(history.hidden_until, experiment.since if experiment else 0):
         return True

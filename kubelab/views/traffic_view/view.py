@@ -27,6 +27,7 @@ from kubelab.explain.records.outages import list_stopped_components
 from kubelab.explain.records.writers import iter_causes
 from kubelab.explain.traffic.dns.exchanges import is_side_effect
 from kubelab.explain.traffic.packets import list_slices
+from kubelab.explain.traffic.policies import describe_drop
 from kubelab.explain.traffic.requests import describe_request, get_responder
 from kubelab.node.runtime.pod_clients import get_depth_change
 from kubelab.sim.kernel import Event
@@ -49,6 +50,7 @@ from kubelab.views.core.frames.account import Component
 from kubelab.views.core.frames.words import Narration, Table, Words, plural
 from kubelab.views.core.inspection.causes import format_elapsed
 from kubelab.views.core.inspection.rule_tables import build_policy_table
+from kubelab.views.core.spoilers import hides_drawings
 from kubelab.views.core.stepping.steppers import StageStepper
 from kubelab.views.core.stepping.stop_filter import CopyableFilter
 from kubelab.views.core.view import Kind, View
@@ -57,7 +59,6 @@ from kubelab.views.request_parts import play
 from kubelab.views.request_parts.chapters import PROGRAMS, get_request_stages
 from kubelab.views.request_parts.hops import (
     OUTSIDE,
-    describe_drop,
     describe_refusal,
     describe_route,
     parse_host_port,
@@ -418,7 +419,7 @@ def _is_dns_spared(
     cluster: ClusterLike, moment: SnapshotLike, pod: str, lookup: list[Event]
 ) -> bool:
     """Check for a pod that has resolved a name without a query, while CoreDNS has no ready pod."""
-    if pod == OUTSIDE or cluster.history.hides_causes:
+    if pod == OUTSIDE or hides_drawings(cluster):
         return False
     if not any(one.detail.get("known") for one in lookup):
         return False
@@ -573,7 +574,11 @@ def describe_step(data: dict[str, Any]) -> Narration:
         return Narration(data["sentence"], who=data["who"])
     if last["what"] == "NetworkPolicy" and data["scene"]["gates"]:
         gate = data["scene"]["gates"][-1]
-        text = f"NetworkPolicy {last['rule']}." if gate["passed"] else describe_drop(gate, "packet")
+        text = (
+            f"NetworkPolicy {last['rule']}."
+            if gate["passed"]
+            else describe_drop(gate["record"], "packet")
+        )
         return Narration(text, "api", "NetworkPolicy")
     who = "Connection tracking" if last["what"] == "conntrack" else f"The rule in {last['what']}"
     return Narration(f"{who} on {last['where']} {last['says']}{last['more']}.", who=who)
@@ -614,7 +619,7 @@ def describe_frame(data: dict[str, Any]) -> Words:
         alt += " CoreDNS is down."
     dropped = "packet" if data["address"] else "DNS query"
     for gate in data["scene"]["gates"]:
-        alt += "" if gate["passed"] else f" {describe_drop(gate, dropped)}"
+        alt += "" if gate["passed"] else f" {describe_drop(gate['record'], dropped)}"
     if data["proxy"]:
         proxy = get_label(f"kube-proxy/{data['node']}")
         alt += f" {proxy} wrote the rules at {data['proxy']['clock']} and is not on the path."

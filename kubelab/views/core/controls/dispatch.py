@@ -29,6 +29,7 @@ from kubelab.views.core.controls.plain import add_plain_control
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.drawing.picture import Picture, Piece
 from kubelab.views.core.kind import BY_CHAPTER, SWEEP
+from kubelab.views.core.spoilers import hides_drawings
 from kubelab.views.core.stepping import moves, outcome, search
 from kubelab.views.core.stepping.verdicts import Verdict, find_verdict
 
@@ -51,7 +52,7 @@ FOLLOWED = "This view follows a real cluster, which kubelab never changes."
 def is_exercise(cluster: ClusterLike) -> bool:
     """Check whether a preview would answer a question, or test a fix that is there to be found."""
     is_asked = get_desk(cluster).experiment or get_journal(cluster).is_task
-    return bool(is_asked or cluster.history.hides_causes)
+    return bool(is_asked or hides_drawings(cluster))
 
 
 def list_controls(view: View, frame: dict[str, Any] | None = None) -> list[Control]:

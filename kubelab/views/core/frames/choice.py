@@ -18,6 +18,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.explain.chapters.chapter import ACTION, CHAPTER, ENDING, STATE, STEP, Chapter
 from kubelab.explain.endings.wording import describe_traffic
+from kubelab.explain.health.components import describe_dns, find_scheduler_outage
 from kubelab.explain.health.summary import summarize
 from kubelab.explain.records.outages import find_last_link_change, list_faults_until
 from kubelab.explain.records.writers import get_decision
@@ -215,14 +216,16 @@ def _describe_standstill(view: View) -> str:
         chapters = get_story(cluster, view.cursor.event).list_chapters(cluster)
         has_begun = any(one.kind != ACTION for one in chapters)
         is_waiting = not (has_begun or view.options.get("pod"))
-        is_waiting = is_waiting and not health.describe_scheduler(cluster, view.cursor)
+        is_waiting = is_waiting and not find_scheduler_outage(cluster, view.cursor.event)
         return "The cluster has not acted on your change yet" if is_waiting else ""
     if not health.is_starting(cluster, view.cursor):
         return ""
     if not cluster.trace:
         return "The cluster has not started yet"
     # Most components act from the first event on, but a request needs those that start last.
-    is_early = kind.action and health.describe_dns(cluster, view.cursor)
+    is_early = kind.action and describe_dns(
+        cluster, view.cursor.event, view.cursor.read_store(cluster)
+    )
     return "The cluster has not finished starting yet" if is_early else ""
 
 

@@ -35,6 +35,7 @@ from kubelab.views.core.inspection.request_names import (
     name_actor,
     name_sender,
 )
+from kubelab.views.core.spoilers import hides_drawings
 
 THE_SERVER = "the API server"
 # The API server overwrites whatever a client sends in these fields of the metadata.
@@ -120,7 +121,7 @@ UNKNOWN = Credit(Act.FOUND, Group.UNKNOWN, is_routine=False)
 def get_hidden_end(cluster: ClusterLike) -> int:
     """Return the last event of a setup about which the learner must not be told."""
     history = cluster.history
-    return max(history.hidden_until, history.setup_end if history.hides_causes else 0)
+    return max(history.hidden_until, history.setup_end if hides_drawings(cluster) else 0)
 
 
 def find_write(cluster: ClusterLike, key: str, revision: int, until: int) -> Event | None:
@@ -143,7 +144,7 @@ class Write:
         self._is_beside = self._request is not None and key != event.detail.get("key")
         passage = _read_passage(cluster, event, self._request)
         self.sender, self.group = _name_writer(cluster, event, passage)
-        if passage and cluster.history.hides_causes:
+        if passage and hides_drawings(cluster):
             # As in the API server view, a task shows the stages only of the learner's requests.
             steps = tuple(map(hide_actor, passage.steps))
             passage = passage._replace(steps=steps) if passage.client == "you" else None

@@ -27,6 +27,7 @@ from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.frames.words import plural
 from kubelab.views.core.kind import BY_CHAPTER
+from kubelab.views.core.spoilers import hides_drawings
 from kubelab.views.core.stepping import by_stage, by_story, cursors, episodes, projection, search
 from kubelab.views.core.stepping.episodes import Episode
 from kubelab.views.core.stepping.position import Position
@@ -146,7 +147,7 @@ def is_exercise(view: View) -> bool:
     """Check for a question, a task, an incident or a quiz, whose setup must not be replayed."""
     if view.game or view.desk.experiment:
         return True
-    return bool(view.cluster.history.hides_causes or get_journal(view.cluster).is_task)
+    return bool(hides_drawings(view.cluster) or get_journal(view.cluster).is_task)
 
 
 def list_checked_change(view: View, last: Cursor, with_others: bool = True) -> list[Story]:

@@ -264,6 +264,10 @@ def _describe_values(group: Record, spec: Obj) -> str:
     if plugin == "NodeAffinity" and nodeaffinity.REASON_ENFORCED not in reasons:
         required = get(spec, "affinity", "nodeAffinity", REQUIRED)
         return "" if "wants" in group else format_node_terms(required, str)
+    if "homes" in group:
+        place = format_node_terms(group["volume_affinity"])
+        homes = name_nodes(group["homes"])
+        return f"claim {group['volume_claim']} is in {place}, which has only {homes}"
     if "volume_affinity" in group:
         return f"volume {group['volume']} is in {format_node_terms(group['volume_affinity'], str)}"
     if plugin == "InterPodAffinity":

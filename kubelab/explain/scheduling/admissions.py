@@ -9,17 +9,19 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kubelab.api.helpers.tolerations import is_tolerated, parse_taints
-from kubelab.api.objects import EMPTY, get, labels_of
+from kubelab.api.objects import EMPTY, controller_of, get, labels_of
 from kubelab.api.selectors import Requirement
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo, parse_pod
 from kubelab.control_plane.scheduler.framework.selectors import AffinityTerm
 from kubelab.control_plane.scheduler.plugins.interpodaffinity import term_selects_pod
 from kubelab.explain.past import find_object
+from kubelab.explain.readers.milestones import get_workload
 from kubelab.explain.readers.rejections import Record, format_selector, name_domain, shorten_key
 from kubelab.explain.scheduling.scene import SchedulingScene
 from kubelab.sim.interface.plurals import format_count, get_natural_sort_key, join_names
 
 MAX_NAMES = 2
+OS = "kubernetes.io/os"
 
 
 def explain_admissions(scene: SchedulingScene, decision: Record) -> dict[str, str]:
@@ -37,6 +39,26 @@ def explain_admissions(scene: SchedulingScene, decision: Record) -> dict[str, st
         clauses["NodeAffinity"] = _describe_node_rules(pod, node)
         clauses["PodTopologySpread"] = _describe_spread(pod)
     return {plugin: text for plugin, text in clauses.items() if text and plugin in ran}
+
+
+def describe_missing_rule(scene: SchedulingScene) -> str:
+    """Say that a pod has no rule about nodes, if another app in its namespace has one."""
+    if scene.pod is None or scene.hides_causes or len(scene.nodes) < 2:
+        return ""
+    pod = parse_pod(scene.pod)
+    if _format_node_rules(pod) or pod.preferred_nodes:
+        return ""
+    for other in (parse_pod(one) for pods in scene.pods.values() for one in pods):
+        app = get_workload(other.obj) or other.name
+        is_neighbor = other.namespace == pod.namespace and app != get_workload(scene.pod)
+        # A DaemonSet's controller adds a rule to each pod, and many manifests select only the OS.
+        is_chosen = other.node_terms or any(key != OS for key, _ in other.node_selector)
+        if is_neighbor and is_chosen and get(controller_of(other.obj), "kind") != "DaemonSet":
+            return (
+                "The pod has no node selector or node affinity, "
+                f"unlike {app}, which requires {_format_node_rules(other)}."
+            )
+    return ""
 
 
 def _describe_tolerated(scene: SchedulingScene, decision: Record, pod: PodInfo) -> str:
@@ -80,10 +102,15 @@ def _locate(domain: str) -> str:
 
 
 def _describe_node_rules(pod: PodInfo, node: str) -> str:
+    rules = _format_node_rules(pod)
+    return rules and f"the pod requires {rules}, which each {node} matches"
+
+
+def _format_node_rules(pod: PodInfo) -> str:
     rules = [format_selector([Requirement(key, "In", (one,))]) for key, one in pod.node_selector]
     terms = (format_selector(one.expressions + one.fields) for one in pod.node_terms or ())
     rules += filter(None, [" or ".join(terms)])
-    return f"the pod requires {' and '.join(rules)}, which each {node} matches" if rules else ""
+    return " and ".join(rules)
 
 
 def _describe_spread(pod: PodInfo) -> str:

@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.amounts import format_amount
-from kubelab.api.helpers.nodeaffinity import REQUIRED
+from kubelab.api.helpers.nodeaffinity import REQUIRED, parse_node_terms, term_matches
 from kubelab.api.helpers.podresources import LIMIT_RANGER
 from kubelab.api.objects import EMPTY, Obj, get, key_of, labels_of, name_of, namespace_of
 from kubelab.control_plane.scheduler.framework.interface import CycleState
@@ -24,6 +24,7 @@ from kubelab.control_plane.scheduler.tally import get_fault_key, to_rejection
 from kubelab.control_plane.scheduler.whatif.factors import FIT, Factor, find_filter_factors
 from kubelab.control_plane.scheduler.whatif.node_states import find_node_state
 from kubelab.control_plane.scheduler.whatif.rejections import iter_filter_rejections
+from kubelab.explain.past import find_object
 from kubelab.explain.readers.affinity import AffinityReader
 from kubelab.explain.readers.rejections import (
     FAULTS,
@@ -123,7 +124,21 @@ class ObstacleReader(AffinityReader):
     def complete_tally(self, tally: Iterable[Record]) -> list[Record]:
         return [self._complete_row(row) for row in super().complete_tally(tally)]
 
+    def _locate_volume(self, row: Record) -> Record:
+        """Add a volume's claim, and the nodes that can reach it, which other filters reject."""
+        scene, terms = self._scene, parse_node_terms(row["volume_affinity"]) or ()
+        homes = [
+            name
+            for name, node in scene.nodes.items()
+            if any(term_matches(term, labels_of(node), name) for term in terms)
+        ]
+        volume = find_object(scene.moment, "PersistentVolume", row["volume"])
+        claim = get(volume, "spec", "claimRef", "name")
+        return {**row, "homes": homes, "volume_claim": claim} if homes and claim else row
+
     def _complete_row(self, row: Record) -> Record:
+        if "volume_affinity" in row:
+            return self._locate_volume(row)
         if row["plugin"] not in SHARED_FILTERS:
             return row
         # A row only counts its nodes, so the filters have to say again which ones they are.

@@ -18,6 +18,7 @@ from kubelab.api.clusterlike import Attempt, ClusterLike
 from kubelab.api.objects import EMPTY, Obj
 from kubelab.network import httpwire
 from kubelab.network.addresses import is_address, join_host_port
+from kubelab.network.dns.upstream import resolve_external_name
 from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse
 from kubelab.network.plugin_manifests import serve_manifest
 from kubelab.network.podclient import OUTSIDE
@@ -123,6 +124,8 @@ def send_request(
             "kubelab: this terminal has no internet access, and no Ingress or Gateway serves "
             f"{target.host}"
         )
+    if is_unresolved and verb == "curl":
+        outcome = _look_up_outside(computer, target, name) or outcome
     if isinstance(outcome, Wait):
         computer.results[script.key] = target
         computer.waits[script.key] = outcome
@@ -131,6 +134,17 @@ def send_request(
         computer.last_attempt = Attempt(size, target.host, outcome.status, outcome.error)
         computer.results[script.key] = outcome
         script.process.after(CONNECT_SECONDS, script.key)
+
+
+def _look_up_outside(computer: Computer, target: Target, url: str) -> Wait | Exchange | None:
+    """Let the outside machine fail to resolve a host, so that views show this request."""
+    client = computer.cluster.world.components.get(f"tools/{OUTSIDE}")
+    # That machine can reach the simulated internet, which the terminal cannot.
+    is_unknown = resolve_external_name(f"{target.host.rstrip('.')}.", "A")[0] == "NXDOMAIN"
+    if client is None or client.stopped or not is_unknown or target.address != target.host:
+        return None
+    route = _Route(computer.cluster, OUTSIDE, target.host, target.port)
+    return _start_client(computer, route, target, "curl", url)
 
 
 def collect_answer(wait: Wait, target: Any) -> Exchange:

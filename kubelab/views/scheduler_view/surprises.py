@@ -21,6 +21,7 @@ from kubelab.control_plane.scheduler.plugins.podtopologyspread import (
     matches_node_inclusion_policies,
 )
 from kubelab.explain.readers.rejections import NODE_STATE, format_selector, name_domain
+from kubelab.explain.scheduling.admissions import describe_missing_rule
 from kubelab.explain.scheduling.scene import MAX_SEARCHED_NODES, is_old_revision
 from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.views.capacity import measure_usage
@@ -60,6 +61,8 @@ def find_surprise(
             record.surprise = {"kind": "pile", "text": text}
         elif points and (text := _describe_toleration(scene, record)):
             record.surprise = {"kind": "toleration", "text": text}
+        elif text := describe_missing_rule(scene):
+            record.surprise = {"kind": "rule", "text": text}
     if record.surprise.get("kind") != "preference" and points:
         if text := _describe_usage(cluster, scene, points):
             return {"kind": "usage", "text": text}

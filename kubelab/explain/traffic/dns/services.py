@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
+from ipaddress import ip_address
+
 from kubelab.api.objects import get, key_of, name_of, namespace_of
 from kubelab.explain.captions import join_sentences
+from kubelab.explain.health.inference import is_active
 from kubelab.explain.health.problems import Problems
 from kubelab.explain.traffic.dns.cause import Cause, Decider
 from kubelab.explain.traffic.dns.meaning import Meaning
 from kubelab.explain.traffic.dns.record import ADDRESS_TYPES, Detail, LookupRecord, Query, strip_dot
 from kubelab.explain.traffic.packets import name_root_cause, shorten
+from kubelab.network.addresses import is_address
 from kubelab.network.dns.narration import explain_missing_name
-from kubelab.network.dns.trail import Step
+from kubelab.network.dns.trail import Outcome, Step
 from kubelab.network.dns.upstream import ONLY_SITE, PUBLIC_NAME
 from kubelab.network.resolvconf import CLUSTER_DOMAIN
 from kubelab.sim.interface.plurals import join_names
@@ -57,6 +61,8 @@ def explain_missing(record: LookupRecord, meaning: Meaning, query: Query) -> Cau
     """Explain NXDOMAIN by the Service that the name seems to mean."""
     stored, labels, label = record.problems.stored, meaning.labels, meaning.label
     name = record.name.lower().removesuffix(".")
+    if cause := _explain_reverse(record, query):
+        return cause
     if meaning.service:
         if query.source.get("missing") == "service" and query.source["name"] == meaning.service:
             title = f"CoreDNS has not seen Service {shorten(meaning.service)} yet"
@@ -86,6 +92,30 @@ def explain_missing(record: LookupRecord, meaning: Meaning, query: Query) -> Cau
     has_pod = any(name_of(one) == label for one in stored.list_kind("Pod"))
     why = "A pod has that name, but only a Service gives a pod a DNS name." * has_pod
     return Cause(Decider.NO_SERVICE, f"no Service is named {label}", why, query)
+
+
+def _explain_reverse(record: LookupRecord, query: Query) -> Cause | None:
+    """Explain why the kubernetes plugin has passed on the reverse name of a private address."""
+    octets = query.name.lower().removesuffix(".in-addr.arpa.").split(".")
+    address = ".".join(reversed(octets))
+    is_declined = any(step.plugin == "kubernetes" for step in query.trail.steps)
+    # A cached response has only the plugin that replied, which is the last one.
+    if not (is_declined or query.trail.find(Outcome.CACHED)) or not is_address(address):
+        return None
+    stored = record.problems.stored
+    # A pod on the host network has its node's address, so nodes come first.
+    owners = [
+        f"node {name_of(node)}"
+        for node in stored.list_kind("Node")
+        if any(one["address"] == address for one in get(node, "status", "addresses", default=()))
+    ]
+    pods = (pod for pod in stored.list_kind("Pod") if get(pod, "status", "podIP") == address)
+    owners += [f"pod {shorten(key_of(pod))}" for pod in pods if is_active(pod)]
+    if not owners and ip_address(address).is_global:
+        return None
+    rule = "only Services and their ready endpoints have PTR records."
+    why = f"It belongs to {owners[0]}, but {rule}" if owners else f"In a cluster, {rule}"
+    return Cause(Decider.NAME, f"CoreDNS knows no Service or endpoint at {address}", why, query)
 
 
 def is_public(record: LookupRecord) -> bool:

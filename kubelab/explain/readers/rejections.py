@@ -267,7 +267,9 @@ def _describe_values(group: Record, spec: Obj) -> str:
     if "homes" in group:
         place = format_node_terms(group["volume_affinity"])
         homes = name_nodes(group["homes"])
-        return f"claim {group['volume_claim']} is in {place}, which has only {homes}"
+        is_local = place == f"hostname={homes}"
+        where = f"on {homes}" if is_local else f"in {place}, which has only {homes}"
+        return f"claim {group['volume_claim']} is {where}"
     if "volume_affinity" in group:
         return f"volume {group['volume']} is in {format_node_terms(group['volume_affinity'], str)}"
     if plugin == "InterPodAffinity":

@@ -312,7 +312,7 @@ def _compare_scores(record: DecisionRecord) -> dict[str, Any]:
         key=lambda one: (len(one), one[0].startswith("NodeResources"), list(scores).index(one[0]))
     )
     equal = [_cite_points(record, plugin, best) for plugin in scores if plugin not in differing]
-    points = {
+    result: Frame = {
         "columns": [
             {"plugins": plugins, "weight": record.cite("scores", plugins[0], best, 2)}
             for plugins in columns
@@ -326,8 +326,8 @@ def _compare_scores(record: DecisionRecord) -> dict[str, Any]:
         "gaps": {plugin: gaps[plugin] for plugin in differing if gaps[plugin]["value"]},
         "decisive_plugin": lead.decisive_plugin,
     }
-    name = partial(name_score, points)
-    return points | {"summary": lead.describe(name), "gap_list": lead.list_gaps(name)}
+    name = partial(name_score, result)
+    return result | {"summary": lead.describe(name), "gap_list": lead.list_gaps(name)}
 
 
 def describe_row(

@@ -68,10 +68,14 @@ def inspect_work(work: Work, folder: Path) -> Contents:
     members += work_file.format_progress(work).values()
     read = [one for one in copies if one.is_from_notebook_folder]
     omitted = dict(work.omitted)
-    for name, reason in work.omitted.items():
+    for name in work.omitted:
         # A command names a file from the notebook's folder, which may be a subfolder.
         namesakes = [one for one in read if f"/{name}".endswith(f"/{one.name}")]
-        is_private = selection.may_hold_credentials(name, reason)
+        # The folder may have thousands of unrelated files, so only the likely keys are opened.
+        may_be_key = "/" not in name or name.endswith((".pem", ".key"))
+        if may_be_key and private_files.is_key(name, folder / name):
+            omitted[name] = selection.CREDENTIAL
+        is_private = selection.may_hold_credentials(name, omitted[name])
         data = _read(folder / name) if namesakes or is_private else b""
         if any(one in private or one.text == decode_file(data) for one in namesakes):
             del omitted[name]

@@ -282,6 +282,13 @@ def test_a_pasted_key_is_reported():
     assert "a pasted key (in your work on week/one)" in learn.save_work("../work.zip").plain()
 
 
+def test_a_key_whose_text_was_pasted_is_not_called_omitted():
+    Student("practice").type(f"cat > /tmp/a <<EOF\n{KEY}EOF")
+    report = learn.save_work("../work.zip").plain()
+    assert "privkey.pem" in find_names(report, "Included")
+    assert "privkey.pem" not in find_names(report, "Not included")
+
+
 @pytest.mark.parametrize("is_in_folder", [False, True])
 def test_an_earlier_attempt_with_a_key_keeps_its_mark_until_it_is_erased(monkeypatch, is_in_folder):
     ada = Student("challenge")

@@ -256,3 +256,6 @@ def test_hand_in_leaves_personal_files_behind_unless_they_are_selected(lab):
     assert work.files.keys() == {"lesson.ipynb", "notes.md"}
     wait_for_text(page, "[data-work] [role=status]", "Not included: a&amp;b.txt and id_rsa.")
     assert page.get_by_label("notes.md").is_checked()
+    page.get_by_label("id_rsa (may hold credentials)").check()
+    page.get_by_role("button", name="Hand in…").click()
+    wait_for_text(page, "[data-work] div > .klq-alert", "Included (may hold credentials): id_rsa.")

@@ -178,7 +178,9 @@ def _find_account_of_later_story(view: View, breakage: Chapter | None) -> Accoun
     if breakage:
         # A decision about the clicked pod still holds, which a response need not.
         is_asked_for = view.desk.clicked and view.kind.stepper.has_stages_of_story
-        return None if is_asked_for else _find_account(view, breakage)
+        return (
+            None if is_asked_for else headline.find_account(view) or _find_account(view, breakage)
+        )
     # In a task, finding a component that does not work is the learner's job.
     if view.position.is_stepping or get_journal(cluster).is_task or cluster.history.followed:
         return None

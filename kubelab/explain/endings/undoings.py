@@ -36,7 +36,7 @@ SCALABLE = ("Deployment", "StatefulSet", "ReplicaSet", "ReplicationController")
 # What the other owners of a pod want, and how to change that.
 POD_ADVICE = {
     "DaemonSet": "still wants a pod on that node, so change its node selector or delete it instead",
-    "Job": "is not complete, so suspend or delete it instead",
+    "Job": "wants a pod until it is complete, so suspend or delete it instead",
     "Node": "runs it from a manifest file, so remove that file instead",
 }
 
@@ -82,6 +82,8 @@ def find_undoing(cluster: ClusterLike, write: Event, key: str, until: int) -> Un
         return None
     before, written = (read_object(cluster, at, key) for at in (revision - 1, revision))
     if written is None or is_deleted(written):
+        if marking := _find_marking(cluster, write, key):
+            return find_undoing(cluster, marking, key, until)
         deleted = before or written
         return _find_return(cluster, write, key, deleted, now) if deleted else None
     current = read_object(cluster, now, key)
@@ -90,6 +92,16 @@ def find_undoing(cluster: ClusterLike, write: Event, key: str, until: int) -> Un
     if before is None or is_deleted(current) or uid_of(current) != uid_of(written):
         return None
     return _find_overwrite(cluster, write, key, current, now)
+
+
+def _find_marking(cluster: ClusterLike, write: Event, key: str) -> Event | None:
+    """Return the earlier write of the same request. A forced deletion first marks its pod."""
+    record = read_key_at(cluster, int(write.detail["revision"]) - 1, key)
+    earlier = find_write_event(cluster, key, record.mod_revision) if record else None
+    request = write.detail.get("request_event")
+    return (
+        earlier if earlier and request and earlier.detail.get("request_event") == request else None
+    )
 
 
 def _find_return(

@@ -22,6 +22,8 @@ from kubelab.views.etcd_view.writes import find_cause
 MAX_HIDDEN_CAUSES = 6
 # A write that comes this long after its cause has waited for a timer, and others have passed it.
 MIN_DELAY_NS = 5 * SECOND
+# Its reports on a pod are all alike, and a crash loop has no end of them.
+KUBELET = name_writer("kubelet")
 
 
 def find_drawn_cause(story: StoryKeys, entry: Entry, drawn: Container[Entry]) -> Entry | None:
@@ -137,14 +139,14 @@ class _Placement:
         if entry.get_change(entry.keys[0]) != "update" or story.is_by_user(entry):
             return False
         kinds = story.told.get(earlier.event), story.told.get(entry.event)
-        # A kubelet's reports on a pod are all alike, and a crash loop has no end of them.
-        return None in kinds or kinds[0] == kinds[1] or writer == name_writer("kubelet")
+        return None in kinds or kinds[0] == kinds[1] or writer == KUBELET
 
     def _get_step(self, entry: Entry) -> object:
         """Return what like writes of like objects have in common."""
         key = entry.keys[0]
         change = entry.get_change(key)
-        told = self.story.told.get(entry.event) if change == "update" else None
+        is_plain = change != "update" or self.writers[entry] == KUBELET
+        told = None if is_plain else self.story.told.get(entry.event)
         return self.story.journal.find_kind(key), change, told
 
     def _get_ns(self, entry: Entry) -> int:

@@ -27,6 +27,7 @@ STORIES = {
     "deleted ReplicaSet": ([], ["delete replicaset -l app=web"]),
     "deleted pod": ([], ["delete pod POD --wait=false"]),
     "deleted pods": ([], ["delete pod -l app=web --wait=false"]),
+    "forced pods": ([], ["delete pod -l app=web --force"]),
     "namesake": ([[build_workload("StatefulSet", replicas=2)]], ["delete pod db-0 --wait=false"]),
     "rollout": ([], ["set image deployment web nginx=nginx:1.27"]),
     "rollback": ([], ["set image deployment web nginx=nginx:1.27", 2, "rollout undo deploy web"]),
@@ -167,6 +168,7 @@ def test_arrows_follow_causes_from_left_to_right(case):
         ("scaled ReplicaSet/0", "Deployment controller", "Change Deployment web instead"),
         ("deleted pod/0", "ReplicaSet controller", "pods, so scale or delete it instead"),
         ("deleted pods/0", "ReplicaSet controller", "has replaced the pods that you deleted"),
+        ("forced pods/0", "ReplicaSet controller", "has replaced the pods that you deleted"),
         ("namesake/0", "StatefulSet controller", "StatefulSet db still wants 2 pods"),
     ],
 )

@@ -38,8 +38,7 @@ from kubelab.explain.records.outages import Outages
 from kubelab.explain.records.secrets import mask_secrets
 from kubelab.explain.records.settings import Settings
 from kubelab.explain.records.stale_caches import StaleObject
-from kubelab.explain.scheduling.obstacles import read_obstacles
-from kubelab.explain.scheduling.scene import get_owner
+from kubelab.explain.scheduling.obstacles import get_obstacle_key, read_obstacles
 from kubelab.explain.sentences import shorten_message
 from kubelab.sim.interface.plurals import get_natural_sort_key, join_names
 from kubelab.sim.links import get_role
@@ -358,7 +357,7 @@ class Problems:
         self.stored = Stored(store or cluster.at(event=self.event), now_ns)
         self.has_api = "apiserver-1" in cluster.world.components
         self._problems: dict[Subject, Problem | None] = {}
-        self._no_fits: dict[tuple[str, str], str] = {}
+        self._no_fits: dict[object, str] = {}
 
     @cached_property
     def outages(self) -> Outages:
@@ -799,8 +798,8 @@ class Problems:
         pod, tally = find_subject(self.stored.moment, hold.subject), hold.values["tally"]
         if pod is None:
             return summarize_tally(tally, Obj())
-        # Finding the holders takes a cycle of the scheduler, which the replicas can share.
-        key = get_owner(pod) or hold.subject.key, str(tally)
+        # Finding the holders takes a cycle of the scheduler, which similar pods can share.
+        key = get_obstacle_key(pod, tally)
         if key not in self._no_fits:
             tally = read_obstacles(self.cluster, self.event, pod).complete_tally(tally)
             self._no_fits[key] = summarize_tally(tally, pod["spec"])

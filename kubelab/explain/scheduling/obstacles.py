@@ -7,7 +7,7 @@ A filter records its verdict and the values that it compared, but not the pods b
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from functools import cached_property
 from itertools import chain
 from typing import NamedTuple
@@ -29,6 +29,7 @@ from kubelab.explain.readers.affinity import AffinityReader
 from kubelab.explain.readers.rejections import (
     FAULTS,
     HOSTNAME,
+    NODE_FILTERS,
     NODE_STATE,
     Record,
     describe_fault,
@@ -46,6 +47,7 @@ from kubelab.explain.scheduling.leads import format_taint
 from kubelab.explain.scheduling.scene import (
     MAX_SEARCHED_NODES,
     SchedulingScene,
+    get_owner,
     is_old_revision,
     name_pods,
 )
@@ -190,6 +192,15 @@ class ObstacleReader(AffinityReader):
             for factor in find_filter_factors(cycle, node, rejected[node], is_own_old_pod)
         ]
         return Obstacle(scene, cycle, rejected, nodes, factors)
+
+
+def get_obstacle_key(pod: Obj, tally: Sequence[Record]) -> object:
+    """Return a key that is equal for pods whose tallies have the same holders."""
+    spec = pod["spec"]
+    # For these filters, the tally has all that the pod asks for, unless an init container does.
+    is_plain = all(row["plugin"] in (*NODE_FILTERS, FIT, "NodePorts") for row in tally)
+    own = "" if is_plain and not spec.get("initContainers") else key_of(pod)
+    return get_owner(pod) or own, spec.get("priority"), str(tally)
 
 
 def read_obstacles(cluster: ClusterLike, event: int, pod: Obj) -> AffinityReader:

@@ -334,6 +334,8 @@ class APIServer(CacherMixin, WebhookMixin):
                 reason=response.reason, message=response.message, **pending.origin.to_detail()
             )
         recorder.record_response(self, pending, response)
+        if pending.client == self.name and (collection := self.pending.get(pending.call_id)):
+            deletion.note_refusal(collection, pending, response)
         if not pending.shared:
             response = response_forms.encode_response(pending.request, response)
         self._send_response(

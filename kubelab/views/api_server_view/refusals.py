@@ -49,6 +49,8 @@ def tell_refusal(cluster: ClusterLike, passage: Passage, refusal: Refusal) -> Sc
     rest = "" if passage.is_own else "Controllers pass through the same stages as you do."
     if origin := explain_refusal(cluster, passage):
         rest = f"{capitalize(origin)}."
+    elif passage.verb == "deletecollection" and passage.old:
+        rest = "Each object is deleted separately, so the others may be gone."
     elif (
         refusal.stage in (Stage.MUTATING, Stage.VALIDATION, Stage.VALIDATING) and not refusal.budget
     ):

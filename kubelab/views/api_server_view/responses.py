@@ -106,6 +106,8 @@ def _tell_answer(passage: Passage, decision: Access) -> Scene:
             why = "The API server checks the request, and then only relays the answer."
             return Scene(Caption(title, why), show_proxy(passage))
         why = f"{why} {peer} answers it."
+    elif passage.verb == "deletecollection" and passage.is_dry_run:
+        why = "This is a dry run, so it checks each object's deletion, and deletes nothing."
     elif passage.verb == "deletecollection":
         why = "It deletes each object separately, and those stages are not shown here."
     elif passage.kind in REVIEWS or passage.subresource == "token":

@@ -74,7 +74,8 @@ def describe_purpose(passage: Passage) -> str:
 
 
 def _describe_selector(passage: Passage) -> str:
-    return f" matching {passage.selector}" if passage.selector else ""
+    # A collection's deletion that has failed is about the one object that it failed on.
+    return f" matching {passage.selector}" if passage.selector and not passage.old else ""
 
 
 def tell_request(passage: Passage, sender: str) -> Scene:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from kubelab import Cluster
+from kubelab import Cluster, views
 
 pytestmark = pytest.mark.slow
 
@@ -55,3 +55,28 @@ def test_a_namespace_waits_for_a_refused_deletion_and_says_why(c):
     c.kubectl("delete validatingadmissionpolicybinding keep")
     c.run(120)
     assert "shop" not in [one["metadata"]["name"] for one in c.list("Namespace")]
+
+
+def test_the_view_names_who_has_refused_a_deletion(c):
+    c.apply(POLICY)
+    c.settle()
+    c.request("DELETE", URL)
+    text = str(views.api_server(c))
+    assert "keep refuses to delete ConfigMap two." in text and "the others may be gone" in text
+    assert "fails at storage" not in text and "Nothing is written" not in text
+
+
+def test_the_record_of_a_refusal_hides_a_secrets_value(c):
+    quoting = "messageExpression: string(oldObject.data.key)"
+    c.apply(POLICY.replace("configmaps", "secrets").replace("message: two must stay", quoting))
+    c.kubectl("create secret generic two -n shop --from-literal=key=swordfish")
+    c.settle()
+    assert "c3dvcmRmaXNo" in c.request("DELETE", "/api/v1/namespaces/shop/secrets").message
+    assert "c3dvcmRmaXNo" not in str(views.api_server(c))
+
+
+@pytest.mark.parametrize(("query", "body"), [("&dryRun=All", None), ("", {"dryRun": ["All"]})])
+def test_a_dry_run_deletes_nothing_and_says_so(c, query, body):
+    assert c.request("DELETE", URL + query, body).ok
+    assert "deletes nothing" in str(views.api_server(c))
+    assert len(c.request("GET", URL).body["items"]) == 2

@@ -280,7 +280,8 @@ def delete_collection(server: APIServer, pending: PendingRequest) -> Response | 
     route, query = pending.route, pending.request.query
     if route.kind.namespaced and not route.namespace:
         raise errors.method_not_allowed()
-    parse_delete_options(pending.request)
+    options = parse_delete_options(pending.request)
+    pending.dry = pending.dry or bool(options.get("dryRun"))
     labels, fields = get_list_watch.parse_selectors(route.kind, query)
     cache = server.caches[route.kind.prefix]
     selected = [
@@ -302,11 +303,22 @@ def delete_collection(server: APIServer, pending: PendingRequest) -> Response | 
     return None if items else response
 
 
+def note_refusal(collection: PendingRequest, deletion: PendingRequest, response: Response) -> None:
+    """Give a collection the stages of its first failed deletion, whose error it will return."""
+    if _is_failure(response) and collection.progress.current == (Stage.STORAGE, CACHE):
+        collection.progress = deletion.progress
+        collection.progress.is_recorded = False
+
+
+def _is_failure(deletion: Response) -> bool:
+    return not deletion.ok and deletion.status != 404
+
+
 def finish_collection(pending: PendingRequest, deletion: Response) -> Response | None:
     """Count one deletion of a collection, and return the collection's response after the last."""
     assert pending.collection is not None
     remaining, response = pending.collection
-    if response.ok and not deletion.ok and deletion.status != 404:
+    if response.ok and _is_failure(deletion):
         response = deletion
     pending.collection = remaining - 1, response
     return response if remaining == 1 else None

@@ -117,3 +117,28 @@ def test_hints_go_once_the_task_is_solved(tmp_path):
     assert task.get_state()["hints"] == []
     enter(task, "kubectl delete configmap a; hint")
     assert task.get_state()["hints"]
+
+
+@pytest.mark.parametrize(
+    ("component", "line"),
+    [("kubelet/node-1", "skip 90s"), ("scheduler", "kubectl delete pod -n shop --all; skip 30s")],
+)
+def test_a_component_that_the_task_has_stopped_is_not_given_away(tmp_path, component, line):
+    text = TASK.replace("    settle\n", f"    settle\n    stop {component}\n")
+    task = open_task(tmp_path, text)
+    enter(task, line)
+    assert "is stopped" not in read_failure(task) + enter(task, "hint")
+
+
+def test_a_component_that_the_learner_has_stopped_is_named(tmp_path):
+    task = open_task(tmp_path, TASK)
+    task.cluster.faults.stop("kubelet/node-1")
+    enter(task, "skip 90s")
+    assert "the kubelet on node-1 is stopped" in read_failure(task)
+
+
+def test_a_workload_that_has_been_replaced_is_not_missed(tmp_path):
+    task = open_task(tmp_path, TASK)
+    enter(task, "kubectl delete deployment web -n shop")
+    enter(task, "kubectl run other -n shop --image=nginx:nope --labels=app=web")
+    assert "no longer exists" not in read_failure(task) + enter(task, "hint")

@@ -7,13 +7,13 @@ they come first. None of them was there when the task began, so none reveals the
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from itertools import islice
+from itertools import chain, islice
 
 from kubelab.api.objects import Obj, get, name_of, namespace_of
 from kubelab.api.rest import build_url
 from kubelab.cluster.cluster import Cluster
 from kubelab.explain.endings.callers import is_name_of
-from kubelab.explain.health.inference import find_selected_workload, get_subject
+from kubelab.explain.health.inference import find_selected_workload, get_subject, is_deleted
 from kubelab.explain.health.problems import Problems
 from kubelab.explain.records.actions import get_action_log
 from kubelab.explain.records.holds import find_subject, name_subject
@@ -67,15 +67,24 @@ def _describe_loss(subject: Subject, now: Problems, before: Problems) -> str:
     problem = now.find(subject)
     if problem and not before.find(subject):
         if problem.root.reason in STOPPED:
-            return problem.root.text
-        # With another selector, the Service may not be meant for its old workload.
-        if subject.kind == "Service" and old["spec"].get("selector") == new["spec"].get("selector"):
+            # A fault that the task began with can take a while to reach this object.
+            earlier = (fault.names for fault in before.faults if fault.reason in STOPPED)
+            is_new = set(problem.root.names).isdisjoint(chain.from_iterable(earlier))
+            return problem.root.text if is_new else ""
+        if subject.kind == "Service" and not _has_other_backends(old, new, now):
             workload = find_selected_workload(before.stored, old)
             return _describe_loss(get_subject(workload), now, before) if workload else ""
     if subject == DNS_SERVICE:
         # A stopped CoreDNS keeps its endpoint until its probe has failed often enough.
         return _describe_stopped_dns(now) if not _describe_stopped_dns(before) else ""
     return ""
+
+
+def _has_other_backends(old: Obj, new: Obj, now: Problems) -> bool:
+    """Check whether a Service may no longer depend on the workload that it began with."""
+    if old["spec"].get("selector") != new["spec"].get("selector"):
+        return True
+    return not all(map(is_deleted, now.stored.list_pods(new)))
 
 
 def _describe_stopped_dns(problems: Problems) -> str:

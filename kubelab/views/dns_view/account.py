@@ -61,7 +61,7 @@ def build_account(view: View, cursor: Cursor) -> Account:
     if is_edited:
         return Account("CoreDNS still uses its old Corefile")
     topic = Topic(cluster, cursor)
-    subjects = list_subjects(topic)
+    subjects = list_subjects(topic, view.options)
     servers = list_servers(
         topic.moment, cursor.event, list_stopped_components(cluster, cursor.event)
     )

@@ -36,6 +36,7 @@ from kubelab.network.addresses import is_address, join_host_port
 from kubelab.views.core.arguments import Misuse, parse_pod_name, require_one_of
 from kubelab.views.core.controls.control import Control, apply_manifest, join_command, make_field
 from kubelab.views.core.controls.dispatch import is_exercise, show_action
+from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.controls.manifest_files import abbreviate
 from kubelab.views.core.controls.pod_edits import (
     Patch,
@@ -206,7 +207,9 @@ class DnsControls:
             "name": data["name"] or shown.options.get("next_name") or self.names[0],
             "type": shown.options["type"],
         }
-        if data["origin"]:
+        # A new Corefile can bear on every Service, and the user has yet to try their own name.
+        keeps_name = shown.options.get("next_name") and not shown.options["name"]
+        if data["origin"] and (data["is_clicked"] or not keeps_name):
             name = get_short_name(data["origin"]["key"], self.namespace)
             self.query |= _parse_name(name, self.query["type"])
 
@@ -465,7 +468,8 @@ class DnsControls:
         query = self.query | changes
         edits = self._list_draft_commands(draft, self.clients.get(query["pod"], self.pod))
         storing = self._list_corefile_commands()
-        draft["line"] = " && ".join(map(abbreviate, [*edits, *storing]))
+        terminal = get_journal(self.view.cluster).get_session() if storing else None
+        draft["line"] = " && ".join(abbreviate(one, terminal) for one in (*edits, *storing))
         draft["restarts"] = corefile_editor.RESTART in storing
         if commands := [*draft["commands"], *storing]:
             fork = rehearse(self.view.cluster, commands).fork

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from itertools import islice, pairwise
-from typing import TypedDict
+from typing import Any, TypedDict
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import EMPTY, Obj, get
+from kubelab.api.objects import EMPTY, Obj, get, key_of
 from kubelab.explain.captions import Caption
 from kubelab.explain.chapters.chapter import CHAPTER
+from kubelab.explain.endings.callers import is_name_of
 from kubelab.explain.past import find_object
 from kubelab.explain.records.actions import is_action
 from kubelab.explain.records.outages import Outages, find_last_link_change, list_stopped_components
@@ -91,13 +92,18 @@ def find_clicked_service(topic: Topic) -> str:
     return key if kind == "Service" and key != KUBE_DNS else ""
 
 
-def list_subjects(topic: Topic) -> list[str]:
+def list_subjects(topic: Topic, options: Mapping[str, Any]) -> list[str]:
     """Return the Services that a moment is about. kube-dns belongs to the picture of a lookup."""
     cluster, cursor = topic.cluster, topic.cursor
     events = list_zone_events(cluster, _find_baseline(cluster, cursor), cursor.event)
     changed = [key for event in events for key in event.detail["zone_changes"]]
-    keys = [find_clicked_service(topic), *topic.services, *changed]
     chapter, moment = cursor.chapter, topic.moment
+    if name := options.get("next_name"):
+        # Of the Services that a new Corefile bears on, the one that its preview looked up leads.
+        namespace = options["pod"].partition("/")[0]
+        named = [key_of(one) for one in moment.list("Service") if is_name_of(one, name, namespace)]
+        changed.sort(key=lambda key: key not in named)
+    keys = [find_clicked_service(topic), *topic.services, *changed]
 
     def is_headless(key: str) -> bool:
         return bool(get(find_object(moment, "Service", key), "spec", "clusterIP") == "None")

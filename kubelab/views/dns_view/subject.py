@@ -81,7 +81,7 @@ def _build_subject_frame(
     servers = list_servers(topic.moment, cursor.event, stopped)
     if not any(one["ready"] for one in servers):
         return data
-    subjects = list_subjects(topic)
+    subjects = list_subjects(topic, options)
     is_elsewhere = topic.clicked and subjects and opened not in subjects
     if opened and not (is_elsewhere or find_clicked_service(topic)):
         subjects.insert(0, opened)
@@ -160,7 +160,7 @@ def open_on_way(view: View, cursor: Cursor) -> Cursor:
         stopped = list_stopped_components(cluster, cursor.event)
         servers = list_servers(topic.moment, cursor.event, stopped)
         # Without a ready CoreDNS pod, there are no records to draw instead of the lookup.
-        if any(one["ready"] for one in servers) and list_subjects(topic):
+        if any(one["ready"] for one in servers) and list_subjects(topic, view.options):
             return cursor._replace(focus=0)
     if not 0 < shown.focus < story.start:
         return shown

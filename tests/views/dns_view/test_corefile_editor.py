@@ -141,3 +141,18 @@ def test_an_empty_corefile_is_not_explained_by_a_line_that_it_lacks():
     c = store_corefile(build_cluster(), "", 50)
     told = open_page(c, "web")[0].told
     assert "The Corefile has no server block" in told and "of the Corefile" not in told
+
+
+@pytest.mark.parametrize("name", ["web", "db.corp"])
+def test_the_name_of_a_preview_outlasts_a_corefile_that_bears_on_every_service(name):
+    c = build_cluster()
+    original, (view, page) = get_corefile(c), open_page(c, name)
+    for path, rest in (("coredns.yaml", ()), ("coredns-2.yaml", ("fallthrough",))):
+        edited = add_lines(original, "hosts {", "10.20.0.5 db.corp", *rest, "}")
+        assert not page.use("edit-corefile", {"text": edited})
+        assert view.inner.frame["name"] == name
+        line = view.inner.frame["draft"]["line"]
+        assert not page.use("apply")
+        assert line == get_journal(c).last_command and line.endswith(path)
+        page.finish()
+        assert name != "web" or view.frame["origin"]["key"] == "default/web"

@@ -40,9 +40,11 @@ def pass_text(command: str, text: str) -> str:
     return f"{command} <<'{end}'\n{_normalize(text)}{end}"
 
 
-def abbreviate(command: str) -> str:
-    """Return a command as it will be shown, provided that its file's name is still free."""
+def abbreviate(command: str, terminal: TerminalLike | None = None) -> str:
+    """Return a command as it will be shown. Without a terminal, its file's name counts as free."""
     if isinstance(command, ManifestCommand):
+        if terminal:
+            return expand([command], terminal)[-1].partition("\n")[0]
         return f"kubectl {command.verb} -f {FOLDER}/{command.stem}.yaml"
     return command
 

@@ -259,3 +259,12 @@ def test_a_story_shows_the_trial_that_failed(task, tmp_path):
     task.check()
     task.on_command({"do": "story-1"})
     assert task.view.innermost.cluster.journal.last_command == "kubectl create ns b"
+
+
+def test_the_up_arrow_recalls_every_command_of_a_restored_task(task):
+    lines = ["kubectl create configmap a", SCALE, "kubectl create configmap b"]
+    for line in lines:
+        task.journal.type("feed", line)
+    restored = learn.challenge("week/three")
+    assert restored.journal is not task.journal
+    assert Page(restored.view).ask("here")["history"] == lines

@@ -329,9 +329,9 @@ class SchedulerClient(PublicApi):
             namespace: The namespace, if the name does not include one. The default is `default`.
 
         Returns:
-            Up to three remedies, cheapest first. Each was verified on a fork, and you can apply it
-            by calling it with a cluster. The list is empty if the pod already has a node or if
-            nothing helps.
+            Up to three remedies, cheapest first, except that the correction of a likely slip
+            comes before all others. Each was verified on a fork, and you can apply it by calling it
+            with a cluster. The list is empty if the pod already has a node or if nothing helps.
 
         Raises:
             ApiError: The pod does not exist.
@@ -340,7 +340,7 @@ class SchedulerClient(PublicApi):
             >>> c.scheduler.remedies("pod/client")
             []
         """
-        from kubelab.tools.oncall.remedies import find_remedies
+        from kubelab.tools.oncall.remedies import MAX_REMEDIES, find_remedies, list_mends
 
         namespace, _, name = self._get_pod_key(pod, namespace).partition("/")
         twin = self._cluster.fork()
@@ -351,9 +351,10 @@ class SchedulerClient(PublicApi):
         twin.run_until(scheduler._is_running, START_SECONDS)
         # The dry runs advance a cluster, which must not be the one whose scheduler is in use.
         server = twin.fork()
+        mends = list_mends(server, pod_object)
         with server.history.batch_run():
             remedies = find_remedies(server, scheduler.component(), pod_object)
-        return RecordList(remedies, "No remedy was found.")
+        return RecordList([*mends, *remedies][:MAX_REMEDIES], "No remedy was found.")
 
     def waiting(self) -> dict[str, list[str]]:
         """List the pods that are waiting in the Permit phase.

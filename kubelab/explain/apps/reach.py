@@ -37,7 +37,13 @@ from kubelab.explain.apps.dependencies import (
     find_host_pod,
     list_shared_files,
 )
-from kubelab.explain.apps.relations import BUDGET, CHANGING_KINDS, REFERENCES, any_of, get_owner
+from kubelab.explain.apps.relations import (
+    BUDGET,
+    CHANGING_KINDS,
+    REFERENCED_KINDS,
+    any_of,
+    get_owner,
+)
 from kubelab.explain.past import split_name
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import OWN_CONTROLLERS, Milestone, is_well_formed
@@ -58,7 +64,7 @@ SIDE_EFFECTS = {
 }
 # A write of any other built-in kind, such as a webhook, may affect every app.
 UNTRACED_KINDS = {"Key", *(one.kind for one in kinds.ALL)}.difference(
-    CHANGING_KINDS, REFERENCES.values(), SIDE_EFFECTS
+    CHANGING_KINDS, REFERENCED_KINDS, SIDE_EFFECTS
 )
 ENDS_RETRIES = (MilestoneKind.CREATED, MilestoneKind.RUNNING)
 ENDS_POD = (

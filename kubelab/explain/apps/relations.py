@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator
 from contextlib import suppress
 
 from kubelab.api.clusterlike import SnapshotLike
 from kubelab.api.errors import ApiError
+from kubelab.api.helpers.links import table
 from kubelab.api.objects import Obj, get, labels_of, main_owner_of, namespace_of
 from kubelab.api.selectors import compile_selector
 from kubelab.explain.apps.autoscalers import AUTOSCALER, get_target
@@ -15,7 +15,6 @@ from kubelab.explain.health.inference import Stored, get_subject, is_active
 from kubelab.explain.readers.milestones import WORKLOAD_KINDS
 from kubelab.network.addresses import is_address
 from kubelab.sim.records.reasons import Subject
-from kubelab.sim.tree import VIEW_CACHE_LIMIT, memoize_by_identity
 
 CLAIM, VOLUME, BUDGET = "PersistentVolumeClaim", "PersistentVolume", "PodDisruptionBudget"
 # Objects of these kinds can go on changing long after the action that began it.
@@ -24,20 +23,11 @@ CHANGING_KINDS = (
     *("Service", "Ingress", AUTOSCALER, BUDGET, CLAIM, VOLUME, "VolumeAttachment"),
     *("Node", "Namespace"),
 )
-# The fields of a spec that refer to an object, with its kind.
-REFERENCES = {
-    **dict.fromkeys(("configMap", "configMapRef", "configMapKeyRef"), "ConfigMap"),
-    **dict.fromkeys(("secret", "secretRef", "secretKeyRef", "secretName"), "Secret"),
-    **dict.fromkeys(("service", "backendRefs"), "Service"),
-    **dict.fromkeys(("claimName", "claimRef"), CLAIM),
-    **dict.fromkeys(("volumeName", "persistentVolumeName"), VOLUME),
-    "imagePullSecrets": "Secret",
-    "serviceAccountName": "ServiceAccount",
-    "priorityClassName": "PriorityClass",
-    "runtimeClassName": "RuntimeClass",
-    "storageClassName": "StorageClass",
-}
-CLUSTER_KINDS = (VOLUME, "PriorityClass", "RuntimeClass", "StorageClass")
+# A story follows the references to these kinds. The others have rules of their own in `reach.py`.
+REFERENCED_KINDS = (
+    *("ConfigMap", "Secret", "Service", "ServiceAccount", CLAIM, VOLUME),
+    *("PriorityClass", "RuntimeClass", "StorageClass"),
+)
 
 
 def any_of(kind: str) -> Subject:
@@ -54,27 +44,16 @@ def get_owner(obj: Obj) -> Subject | None:
     return Subject(str(get(reference, "kind")), key)
 
 
-def _iter_references(value: object, field: str, namespace: str) -> Iterator[Subject]:
-    if isinstance(value, (list, tuple)):
-        for item in value:
-            yield from _iter_references(item, field, namespace)
-        return
-    name = value
-    if isinstance(value, dict):
-        name, namespace = value.get("name"), value.get("namespace") or namespace
-        for key, item in value.items():
-            if key in REFERENCES or not isinstance(item, (str, int)):
-                yield from _iter_references(item, key, namespace)
-    if name and field in REFERENCES:
-        kind = REFERENCES[field]
-        yield Subject(kind, str(name) if kind in CLUSTER_KINDS else f"{namespace}/{name}")
-
-
-def _list_references(obj: Obj) -> list[Subject]:
-    return list(_iter_references(obj.get("spec"), "spec", namespace_of(obj)))
-
-
-list_references = memoize_by_identity(_list_references, VIEW_CACHE_LIMIT)
+def list_references(obj: Obj) -> list[Subject]:
+    """Return the objects that the spec of an object needs."""
+    return [
+        Subject(one.kind, one.key)
+        for one in table.list_references(obj)
+        # A StatefulSet works without its Service, whose selector already ties the two together.
+        if one.kind in REFERENCED_KINDS
+        and one.end.path[0] == "spec"
+        and one.end.path[1] != "serviceName"
+    ]
 
 
 class Relations:

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.helpers.links.record import Grade
 from kubelab.explain.apps.reach import ActionReach
 from kubelab.explain.endings import components, remedies, repairs
-from kubelab.explain.endings.causes import find_clues, find_other_clues
+from kubelab.explain.endings.causes import find_clues, find_ending_miss, find_other_clues
 from kubelab.explain.endings.change import find_change
 from kubelab.explain.endings.comparison import Comparison, State, find_action
 from kubelab.explain.endings.connections import Prober
@@ -19,6 +20,7 @@ from kubelab.explain.endings.stalls import list_stalls
 from kubelab.explain.endings.storage import list_data_effects
 from kubelab.explain.endings.traffic import EndpointHistory, is_own_outage, split_traffic
 from kubelab.explain.endings.wording import MAX_LISTED
+from kubelab.explain.health.links.mends import find_mend
 from kubelab.explain.health.problems import Problem, RootCause
 from kubelab.explain.readers.milestones import Milestone
 from kubelab.explain.records.namesakes import find_homes
@@ -115,6 +117,8 @@ class EndingBuilder:
             first_repair=repairs.find_first_repair(story, ending),
             replaces_partition=components.has_replaced_partition(story),
         )
+        if miss := find_ending_miss(story, ending):
+            ending = ending._replace(miss=miss, mend=find_mend(story.now.problems, miss))
         return ending._replace(has_remedy=self._try_remedy(cluster, ending))
 
     def _probe(self, story: Comparison, new_faults: list[Problem], *, is_repair: bool) -> Clients:
@@ -132,6 +136,9 @@ class EndingBuilder:
     def _try_remedy(self, cluster: ClusterLike, ending: Ending) -> bool:
         problem = ending.headline.problem
         if problem is None or ending.headline.rank > Rank.BROKEN:
+            return False
+        if ending.miss and ending.miss.grade is Grade.LIKELY:
+            # The usual remedy would create an object for the slip, and not what was meant.
             return False
         if ending.first_repair:
             return bool(ending.first_repair.remedy and problem.remedy)

@@ -14,19 +14,26 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from kubelab.api.helpers.links.record import Grade, Link, Miss
 from kubelab.api.objects import Obj, get, name_of, namespace_of
 from kubelab.explain.endings import forks
 from kubelab.explain.endings.comparison import Comparison
-from kubelab.explain.endings.record import Ending, Fact, Finding, Rank
+from kubelab.explain.endings.record import Connection, Ending, Fact, Fate, Finding, Rank
 from kubelab.explain.health import clues, doubts
 from kubelab.explain.health.inference import is_active, is_ready
+from kubelab.explain.health.links.access import find_access_miss
+from kubelab.explain.health.links.requests import find_route_miss
+from kubelab.explain.health.links.walk import can_tell, find_miss
+from kubelab.explain.health.links.wording import describe_miss
 from kubelab.explain.health.problems import IN_PROGRAM, Problem
+from kubelab.explain.health.routes import ROUTING_KINDS
+from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.records.actions import is_action
 from kubelab.explain.records.logs import NETWORK_ERROR, read_exit_message, read_log
 from kubelab.explain.sentences import shorten_note
 from kubelab.explain.traffic import own_requests
 from kubelab.explain.traffic.probes import explain_search_exit, find_problem
-from kubelab.explain.traffic.requests import describe_request
+from kubelab.explain.traffic.requests import describe_request, judge_request
 from kubelab.explain.wording.titles import MAX_REASON_LENGTH
 from kubelab.node.runtime.filesystem.refusals import Cause
 from kubelab.sim.records.reason_names import Reason
@@ -58,6 +65,28 @@ def find_clues(story: Comparison, headline: Finding) -> tuple[Fact, ...]:
     return tuple(_name_first(texts))
 
 
+def find_ending_miss(story: Comparison, ending: Ending) -> Miss | None:
+    """Return the broken link behind an ending's headline, or behind the user's failed request."""
+    problems, finding, change = story.now.problems, ending.missed or ending.headline, ending.change
+    if not can_tell(problems) or story.action is None:
+        return None
+    miss = find_miss(problems, finding.problem)
+    # A policy is meant to drop some test connections, so only a slip in it is news.
+    if miss and (miss.grade is Grade.LIKELY or miss.link not in (Link.PEER, Link.POLICY_PORT)):
+        return miss
+    if finding is not change and not isinstance(finding, Connection):
+        return None
+    cluster = story.cluster
+    if change.is_failed_request and change.request:
+        return judge_request(cluster, cluster.trace[change.request - 1], len(cluster.trace))[1]
+    refusals = [one for one in story.milestones if one.kind is MilestoneKind.REFUSED]
+    if change.fate is Fate.REFUSED and refusals and (access := refusals[-1].values.get("access")):
+        denial = clues.find_last_denial(cluster, access["user"], refusals[-1].event)
+        return find_access_miss(problems, denial) if denial else None
+    obj = story.now.find(change.subject) if change.subject and change.fate is Fate.WAITING else None
+    return find_route_miss(problems, obj) if obj and obj["kind"] in ROUTING_KINDS else None
+
+
 def find_other_clues(story: Comparison, ending: Ending) -> tuple[tuple[Subject, Fact], ...]:
     """Return the deciding settings of the first few further apps that the action has broken."""
     broken = [one for one in ending.effects if one.rank is Rank.BROKEN and one.problem]
@@ -65,9 +94,14 @@ def find_other_clues(story: Comparison, ending: Ending) -> tuple[tuple[Subject, 
     return tuple(
         (effect.subject, fact)
         for effect in others[:MAX_OTHER_APPS]
-        for fact in find_clues(story, effect)[:1]
+        for fact in (_list_miss_facts(story, effect) or find_clues(story, effect))[:1]
         if fact not in ending.clues
     )
+
+
+def _list_miss_facts(story: Comparison, finding: Finding) -> tuple[Fact, ...]:
+    miss = find_miss(story.now.problems, finding.problem)
+    return tuple(_name_first([describe_miss(miss)] if miss else []))
 
 
 def _name_first(texts: list[str]) -> list[Fact]:

@@ -6,7 +6,9 @@ from collections.abc import Mapping
 from enum import Enum, IntEnum, auto
 from typing import TYPE_CHECKING, NamedTuple
 
+from kubelab.api.helpers.links.record import Miss
 from kubelab.api.objects import Obj
+from kubelab.explain.health.links.mends import Mend
 from kubelab.explain.health.problems import Problem, RootCause
 from kubelab.explain.records.namesakes import Homes
 from kubelab.explain.wording.preemptions import Preemption
@@ -258,6 +260,8 @@ class Ending(NamedTuple):
         first_repair: The fault that has to be repaired before that of the headline.
         replaces_partition: Whether the action has reconnected what an earlier partition cut off.
         missed: The earlier problem of an app that the action may have been meant to end.
+        miss: The broken link behind the headline. A task's endings have none.
+        mend: The remedy for that link, if it is likely to be a slip.
     """
 
     change: Change
@@ -277,6 +281,8 @@ class Ending(NamedTuple):
     first_repair: Problem | None = None
     replaces_partition: bool = False
     missed: Effect | None = None
+    miss: Miss | None = None
+    mend: Mend | None = None
 
     @property
     def headline(self) -> Finding:

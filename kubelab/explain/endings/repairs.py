@@ -13,8 +13,8 @@ from kubelab.explain.endings.comparison import Comparison, is_system
 from kubelab.explain.endings.record import Effect, EffectKind, Ending, Fact, Stall
 from kubelab.explain.endings.remedies import REPAIRS
 from kubelab.explain.endings.stalls import find_blocker
-from kubelab.explain.health.clues import NEEDS_KEYS, list_sources_without_key
 from kubelab.explain.health.faults import find_slow_disk, name_component
+from kubelab.explain.health.links.walk import find_miss
 from kubelab.explain.health.problems import Problem, Problems, build_problem
 from kubelab.explain.past import split_name
 from kubelab.explain.traffic.probes import DNS_SERVICE
@@ -66,9 +66,8 @@ def _could_help(story: Comparison, problem: Problem, written: Subject) -> bool:
         # Either the name or the namespace may be wrong.
         pairs = zip(split_name(written.key), split_name(root.subject.key), strict=True)
         return any(one == other for one, other in pairs)
-    pod = story.now.find(root.subject) if root.subject.kind == "Pod" else None
-    if pod and root.reason in NEEDS_KEYS:
-        return obj in list_sources_without_key(story.now.problems.stored, pod)
+    if (miss := find_miss(story.now.problems, problem)) and miss.found.obj == obj:
+        return True
     return AWAITED_KINDS.get(root.reason) == written.kind
 
 

@@ -8,6 +8,7 @@ from enum import IntEnum, auto
 from typing import cast
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.helpers.links.record import Miss
 from kubelab.explain.captions import Caption
 from kubelab.explain.endings.comparison import is_system
 from kubelab.explain.endings.components import PODS_SPARED, find_etcd_state
@@ -28,6 +29,7 @@ from kubelab.explain.endings.texts import CAUSES, TEXTS
 from kubelab.explain.endings.traffic import measure_traffic
 from kubelab.explain.health.clues import EXITS
 from kubelab.explain.health.faults import COMPONENT
+from kubelab.explain.health.links.wording import is_told, write_sentence
 from kubelab.explain.health.problems import Problem
 from kubelab.explain.health.summary import explain
 from kubelab.explain.readers.milestones import Milestone
@@ -82,6 +84,7 @@ SYMPTOMS = {
 class Need(IntEnum):
     """How much a sentence is needed. The one that comes last here is dropped first."""
 
+    MISS = auto()
     ROOT = auto()
     SETTING = auto()
     CAUSE = auto()
@@ -135,13 +138,13 @@ def _fit_sentences(sentences: list[Sentence], room: int) -> str:
 
 def describe_cause(ending: Ending) -> str:
     """Return what explains the headline, unless the headline explains itself."""
-    needs = Need.ROOT, Need.SETTING, Need.CAUSE, Need.QUOTATION
+    needs = Need.MISS, Need.ROOT, Need.SETTING, Need.CAUSE, Need.QUOTATION
     sentences = _list_sentences(ending)[1]
     causes = [one for one in sentences if one[0] in needs]
     if ending.clients.lost and not (causes or ending.is_failure):
         # The headline has only the lost connection or the change behind it, so add the other.
         causes = sorted(sentences, key=lambda one: one[0])[:1]
-    if ending.clues:
+    if ending.clues or ending.miss:
         return _fit_sentences(causes, MAX_REASON_LENGTH)
     return shorten_note(causes[0][1], MAX_REASON_LENGTH) if causes else ""
 
@@ -213,12 +216,28 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
         if first := ending.first_repair:
             remedy = f"{first.remedy.rstrip('.')}, and then {remedy[0].lower()}{remedy[1:]}"
         parts.append((Need.REMEDY, remedy))
+    if ending.mend:
+        parts.append((Need.REMEDY, ending.mend.text))
     if ending.unfinished:
         text = describe_fact(Fact("unfinished"), ending.unfinished, ending.homes)
         parts.append((Need.UNFINISHED, text))
     passages = [(need, join_sentences([text])) for need, text in parts if text]
     sentences = [(need, one) for need, text in passages for one in SENTENCE_END.split(text)]
-    return to_upper(title), sentences
+    return to_upper(title), _add_miss(ending.miss, title, sentences)
+
+
+def _add_miss(miss: Miss | None, title: str, sentences: list[Sentence]) -> list[Sentence]:
+    """Add the two values of a broken link after its cause, unless what fits already has them."""
+    room = min(MAX_LENGTH - len(title), MAX_REASON_LENGTH)
+    if miss is None:
+        return sentences
+    text = write_sentence(miss)
+    others = [one for one in sentences if one[1] != text]
+    causes = [one for one in others if one[0] < Need.REMEDY]
+    if is_told(miss, f"{title} {_fit_sentences(causes, room)}"):
+        return sentences
+    at = int(bool(others) and others[0][0] <= Need.CAUSE)
+    return [*others[:at], (Need.MISS, text), *others[at:]]
 
 
 def _leave_room_for_origin(ending: Ending, error: str) -> str:

@@ -16,6 +16,7 @@ lessons' workloads, and expects both to name it.
 - `explain/scheduling/obstacles.py`: Why nodes do not fit a pod, and which pods are in its way.
 - `explain/health/doubts.py`: A setting that does harm although no status fails, such as a
   DaemonSet's selector.
+- `explain/health/links`: Two values that should agree and do not, such as a selector and a label.
 - `explain/traffic/own_requests.py`: Why a program's own request fails.
 
 `explain/endings/causes.py` chooses among them, and adds nothing in a task. If you name a setting

@@ -1,30 +1,27 @@
 """The last step of an explanation: from a root cause to the setting that decides it.
 
 `diagnose` prints every clue, and an ending tells the first. A clue is a clause that is true by
-itself. Those that take a test request are in `traffic/own_requests.py`.
+itself. Those that take a test request are in `traffic/own_requests.py`, and two values that should
+agree are in `links`.
 """
 
 from __future__ import annotations
 
 import shlex
 from collections.abc import Iterator, Sequence
-from itertools import product
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.marks import is_mark
 from kubelab.api.helpers.podresources import LIMIT_RANGER
 from kubelab.api.objects import Obj, controller_of, get, key_of, labels_of, name_of, namespace_of
-from kubelab.api.selectors import selector_from_set
 from kubelab.control_plane.scheduler.framework.pod_info import parse_pod
 from kubelab.control_plane.scheduler.plugins.volume_helpers import get_pod_claim_refs
 from kubelab.explain.health.doubts import find_target_port, iter_loopback_servers
 from kubelab.explain.health.inference import (
     Stored,
-    find_selected_workload,
     is_active,
     is_rolling_out,
 )
-from kubelab.explain.health.near_misses import find_closest_pod
 from kubelab.explain.health.problems import Problem, Problems
 from kubelab.explain.health.refusals import (
     choose_probe_cause,
@@ -33,7 +30,6 @@ from kubelab.explain.health.refusals import (
     find_refusal,
 )
 from kubelab.explain.index import index_of
-from kubelab.explain.readers.milestones import get_workload
 from kubelab.explain.readers.rejections import explain_no_preemption
 from kubelab.explain.readers.transitions import get_container, list_container_statuses
 from kubelab.explain.records.holds import describe_survival, find_subject
@@ -49,21 +45,13 @@ from kubelab.node.runtime.filesystem.refusals import Cause, get_request_key, is_
 from kubelab.node.runtime.gaps import build_gap, is_node_file
 from kubelab.node.runtime.image_records.known import get_record
 from kubelab.sim.interface.plurals import join_names
-from kubelab.sim.kernel import Event, parse_timestamp
+from kubelab.sim.kernel import Event
 from kubelab.sim.records.passages import Stage
 from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 # The reasons for which a container's command and log are the evidence.
 EXITS = (Reason.CRASH_BACK_OFF, Reason.RESTARTS, Reason.INIT_CONTAINER, Reason.FAILED)
-# The reasons that a missing key leads to, and the fields that refer to keys.
-NEEDS_KEYS = (Reason.CANNOT_START, Reason.MOUNT)
-KEY_FIELDS = {
-    "configMapKeyRef": "ConfigMap",
-    "configMap": "ConfigMap",
-    "secretKeyRef": "Secret",
-    "secret": "Secret",
-}
 # Where a real cluster shows a container's error.
 SOURCES = {
     "log": "see `kubectl logs`",
@@ -71,7 +59,7 @@ SOURCES = {
     "status": "see `kubectl describe pod`",
     "events": "see the Events in `kubectl describe pod`",
 }
-MAX_COMMAND_LENGTH, MAX_VOLUMES, MAX_NAMES = 300, 3, 6
+MAX_COMMAND_LENGTH, MAX_NAMES = 300, 6
 
 
 def list_clues(problems: Problems, root: Problem) -> list[str]:
@@ -82,21 +70,10 @@ def list_clues(problems: Problems, root: Problem) -> list[str]:
         return []
     if obj["kind"] == "Pod":
         return list(_iter_pod_clues(problems, root, obj))
-    if root.reason == Reason.NO_MATCHING_PODS:
-        labels = [] if _is_task(problems) else list_near_labels(stored, obj)
-        return list_near_pods(stored, obj) or labels
     if root.reason == Reason.FIRST_CONSUMER:
         return _list_pinned_users(stored, obj)
-    if root.reason == Reason.NO_VOLUME:
-        volumes = stored.list_kind("PersistentVolume")
-        unbound = [one for one in volumes if get(one, "status", "phase") != "Bound"]
-        return compare_volumes(obj, unbound)
     if root.reason == Reason.REFUSED:
-        account = get(obj, "spec", "template", "spec", "serviceAccountName")
-        misplaced = _list_misplaced(problems, obj, "ServiceAccount", account)
-        return misplaced or _list_value_origins(problems.cluster, root)
-    if root.reason == Reason.NO_METRICS and (target := get(obj, "spec", "scaleTargetRef")):
-        return _list_misplaced(problems, obj, target["kind"], target["name"])
+        return _list_value_origins(problems.cluster, root)
     return []
 
 
@@ -104,12 +81,6 @@ def _list_value_origins(cluster: ClusterLike, root: Problem) -> list[str]:
     """Tell who has set the value over which a controller's request was refused."""
     origin = explain_refusal(cluster, find_refused_request(cluster, root.hold)) if root.hold else ""
     return [origin] if origin else []
-
-
-def _list_misplaced(problems: Problems, user: Obj, kind: str, name: str | None) -> list[str]:
-    """Tell of an object that another refers to, if it exists only in other namespaces."""
-    place = problems.locate_missing(Subject(kind, f"{namespace_of(user)}/{name}")) if name else ""
-    return [f"{kind} {name} does not exist{place}"] if place else []
 
 
 def _list_pinned_users(stored: Stored, claim: Obj) -> list[str]:
@@ -136,18 +107,9 @@ def _iter_pod_clues(problems: Problems, root: Problem, pod: Obj) -> Iterator[str
         yield explain_no_preemption(obstacle)
     if "NodeResourcesFit" in root.plugins:
         yield from list_default_requests(pod)
-    elif root.reason == Reason.FORBIDDEN:
-        yield from list_near_bindings(problems.stored, pod)
-    elif root.reason in NEEDS_KEYS and not _is_task(problems):
-        for source in list_sources_without_key(problems.stored, pod):
-            keys = _list_keys(source)
-            names = f"only the key{'s' * bool(keys[1:])} {join_names(keys, MAX_NAMES)}"
-            yield f"{source['kind']} {name_of(source)} has {names if keys else 'no keys'}"
     elif root.reason == Reason.PULL_FAILED:
         if root.values.get("state") == "ErrImageNeverPull":
             yield "its imagePullPolicy is Never, and the node does not have the image"
-        for secret in get(pod, "spec", "imagePullSecrets") or ():
-            yield from _list_misplaced(problems, pod, "Secret", secret.get("name"))
     elif container and f"{root.values.get('probe')}Probe" in container:
         if root.reason == Reason.PROBE_ERROR:
             return
@@ -164,7 +126,7 @@ def describe_sidecar(cluster: ClusterLike, root: Problem, pod: Obj) -> str:
         return "a sidecar belongs under initContainers, with `restartPolicy: Always`"
     # An init container that opens no port may well be waiting for something.
     if root.reason == Reason.INIT_CONTAINER and root.values["goal"] == "finished":
-        ports = _list_open_ports(cluster, pod)
+        ports = list_open_ports(cluster, pod)
         containers = get(pod, "spec", "initContainers", default=())
         if ports and not any(map(is_sidecar, containers)):
             return "it is a server, so as a sidecar it needs its own `restartPolicy: Always`"
@@ -203,7 +165,7 @@ def _find_probe_refusal(cluster: ClusterLike, pod: Obj, container: Obj, kind: st
     gap, refusal = find_gap(cluster, pod, name), None
     if (action := container[f"{kind}Probe"].get("httpGet")) and isinstance(port, int):
         refusal = find_refusal(cluster, pod, name, get_request_key(port, action.get("path", "")))
-    return choose_probe_cause(refusal, gap, has_ports=bool(_list_open_ports(cluster, pod)))
+    return choose_probe_cause(refusal, gap, has_ports=bool(list_open_ports(cluster, pod)))
 
 
 def _find_volume_gap(cluster: ClusterLike, pod: Obj, container: Obj, name: object) -> Obj | None:
@@ -259,36 +221,6 @@ def _iter_unreachable_probes(
         yield f"the kubelet sends the probe, so its host {action['host']} is the node, not the pod"
     elif port := find_target_port(Obj(targetPort=action["port"]), pod) if action else None:
         yield from iter_loopback_servers(cluster, pod, port, "the kubelet's probe")
-
-
-def _is_task(problems: Problems) -> bool:
-    """Check for a task, even if `diagnose` reveals its other settings."""
-    return problems.cluster.history.hides_causes
-
-
-def _list_keys(source: Obj) -> list[str]:
-    return sorted({*(source.get("data") or ()), *(source.get("binaryData") or ())})
-
-
-def list_sources_without_key(stored: Stored, pod: Obj) -> list[Obj]:
-    """Return the ConfigMaps and Secrets that exist, but lack a key that a pod requires."""
-    spec = pod["spec"]
-    containers = (*(spec.get("initContainers") or ()), *spec["containers"])
-    holders = [one.get("valueFrom") for each in containers for one in each.get("env") or ()]
-    for volume in spec.get("volumes") or ():
-        holders += [volume, *(get(volume, "projected", "sources") or ())]
-    sources = {}
-    for holder, (field, kind) in product(holders, KEY_FIELDS.items()):
-        if (ref := get(holder, field)) and not ref.get("optional"):
-            subject = Subject(
-                kind, f"{namespace_of(pod)}/{ref.get('secretName') or ref.get('name')}"
-            )
-            wanted = {one["key"] for one in ref.get("items") or [ref] if "key" in one}
-            if (source := find_subject(stored.moment, subject)) and wanted - set(
-                _list_keys(source)
-            ):
-                sources[subject] = source
-    return list(sources.values())
 
 
 def find_container(pod: Obj, problem: Problem) -> Obj | None:
@@ -355,12 +287,12 @@ def name_missed_ports(cluster: ClusterLike, pod: Obj, container: Obj, kind: str)
     is_running = any(get(one, "state", "running") for one in statuses)
     # The API server's port is served outside its pod, so the kernel does not list it there.
     is_listed = is_running and not get_pod_component(pod).startswith("apiserver")
-    port, ports = _get_probed_port(container, kind), _list_open_ports(cluster, pod)
+    port, ports = _get_probed_port(container, kind), list_open_ports(cluster, pod)
     is_missed = is_listed and port and ports is not None and ("TCP", port) not in ports
     return name_open_ports(cluster, pod) if is_missed else ""
 
 
-def _list_open_ports(cluster: ClusterLike, pod: Obj) -> list[tuple[str, int]] | None:
+def list_open_ports(cluster: ClusterLike, pod: Obj) -> list[tuple[str, int]] | None:
     """Return the protocols and ports that a pod listens on, or None if that is unknown."""
     kernel = cluster.world.components.get(f"kernel/{get(pod, 'spec', 'nodeName')}")
     if kernel is None or cluster.imported is not None:
@@ -370,7 +302,7 @@ def _list_open_ports(cluster: ClusterLike, pod: Obj) -> list[tuple[str, int]] | 
 
 def name_open_ports(cluster: ClusterLike, pod: Obj) -> str:
     """Name the ports that a pod listens on, or return "" if that is unknown."""
-    ports = _list_open_ports(cluster, pod)
+    ports = list_open_ports(cluster, pod)
     if ports is None:
         return ""
     names = [f"{port or 'any port'}/{protocol}" for protocol, port in ports]
@@ -399,78 +331,12 @@ def list_outdated(stored: Stored, pod: Obj) -> list[str]:
     return [f"{name_of(pod)} has an earlier template; delete it to get the current one"]
 
 
-def has_been_forbidden(cluster: ClusterLike, pod: Obj) -> bool:
-    """Check whether authorization has refused a pod's ServiceAccount since the pod was created."""
-    user = f"system:serviceaccount:{namespace_of(pod)}:{get(pod, 'spec', 'serviceAccountName')}"
-    events = index_of(cluster, "denials", _get_denied_user).ids.get(user, ())
-    created_ns = parse_timestamp(pod["metadata"]["creationTimestamp"])
-    return any(cluster.trace[number - 1].ns >= created_ns for number in events[-1:])
+def find_last_denial(cluster: ClusterLike, user: str, until: int) -> Event | None:
+    """Return the latest request of a user that authorization has refused."""
+    number = index_of(cluster, "denials", _get_denied_user).find_last(user, until)
+    return cluster.trace[number - 1] if number else None
 
 
 def _get_denied_user(event: Event) -> str:
     is_denied = event.detail.get("refused_in") == Stage.AUTHORIZATION
     return str(event.detail.get("user", "")) if is_denied else ""
-
-
-def list_near_bindings(stored: Stored, pod: Obj) -> list[str]:
-    """Name the RoleBindings that miss a pod's ServiceAccount only by a namespace."""
-    space, account = namespace_of(pod), get(pod, "spec", "serviceAccountName")
-    return [
-        f"RoleBinding {key_of(binding)} grants permissions in namespace {namespace_of(binding)} to "
-        f"ServiceAccount {other}/{account}, and the pod runs as {space}/{account}"
-        for binding in stored.list_kind("RoleBinding")
-        for row in binding.get("subjects") or ()
-        if (row["kind"], row["name"]) == ("ServiceAccount", account)
-        and ((other := row.get("namespace") or namespace_of(binding)) == space)
-        != (namespace_of(binding) == space)
-    ]
-
-
-def list_near_pods(stored: Stored, service: Obj) -> list[str]:
-    """Tell of the pods that a Service's selector misses only by a namespace."""
-    selector, space = get(service, "spec", "selector"), namespace_of(service)
-    if not selector or find_selected_workload(stored, service):
-        return []
-    chosen, pods = selector_from_set(selector), stored.list_kind("Pod")
-    if others := {namespace_of(pod) for pod in pods if chosen.matches(labels_of(pod))} - {space}:
-        where = join_names(sorted(others))
-        return [f"pods in {where} match, but a Service selects only in its own namespace, {space}"]
-    return []
-
-
-def list_near_labels(stored: Stored, service: Obj) -> list[str]:
-    """Tell of the labels of the pod that a Service's selector just misses."""
-    selector, space = get(service, "spec", "selector"), namespace_of(service)
-    if not selector or find_selected_workload(stored, service):
-        return []
-    pods, services = (
-        [one for one in stored.list_kind(kind) if namespace_of(one) == space]
-        for kind in ("Pod", "Service")
-    )
-    pod = find_closest_pod(service, pods, services)
-    if pod is None:
-        return []
-    labels = ",".join(
-        f"{key}={value}"
-        for key, value in labels_of(pod).items()
-        if key in selector or value in selector.values()
-    )
-    app = get_workload(pod)
-    who = f"the pods of {app} are" if app else f"pod {name_of(pod)} is"
-    return [f"{who} labeled {labels}"] if labels else []
-
-
-def compare_volumes(claim: Obj, volumes: list[Obj]) -> list[str]:
-    """Say what a claim requests, and what each of the first few volumes has."""
-    return [
-        f"it requests {_describe_storage(claim)}, but {name_of(one)} is "
-        f"{get(one, 'status', 'phase')} and has {_describe_storage(one)}"
-        for one in volumes[:MAX_VOLUMES]
-    ]
-
-
-def _describe_storage(obj: Obj) -> str:
-    spec = obj["spec"]
-    size = get(spec, "capacity", "storage") or get(spec, "resources", "requests", "storage")
-    modes, name = join_names(spec.get("accessModes") or ()), spec.get("storageClassName")
-    return f"{size} ({modes}, {f'StorageClass {name}' if name else 'no class'})"

@@ -19,6 +19,7 @@ from typing import NamedTuple
 from kubelab.api import quantity
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.errors import ApiError
+from kubelab.api.helpers.links.names import list_homes
 from kubelab.api.helpers.podstatus import is_true
 from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj, controller_of, get, labels_of, name_of, namespace_of, uid_of
@@ -591,10 +592,8 @@ class Problems:
             objects = self.stored.list_kind(subject.kind)
         except ApiError:
             return ""  # The reference names an unknown kind.
-        homes = [namespace_of(one) for one in objects if name_of(one) == name]
-        if not homes or namespace in homes or "" in homes:
-            return ""
-        return f" in namespace {namespace}, only in {join_names(homes)}"
+        homes = list(map(namespace_of, list_homes(name, namespace, objects)))
+        return f" in namespace {namespace}, only in {join_names(homes)}" if homes else ""
 
     def list_all(self) -> list[Problem]:
         """Return the problem of every object that has one, except for nodes (see `faults`)."""

@@ -156,6 +156,12 @@ def _name_written_object(event: Event) -> str:
     return f"{detail.get('kind')} {key.lstrip('/')}"
 
 
+def find_last_write(cluster: ClusterLike, subject: Subject, until: int) -> int:
+    """Return the event in which the user or a pod last asked to write an object, or 0."""
+    index = index_of(cluster, "written objects", _name_written_object)
+    return index.find_last(" ".join(subject), until)
+
+
 def iter_writes(cluster: ClusterLike, subject: Subject, until: int) -> Iterator[Passage]:
     """Yield the latest attempts of the user and of pods to write an object, newest first."""
     index = index_of(cluster, "written objects", _name_written_object)

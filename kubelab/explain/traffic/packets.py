@@ -7,10 +7,12 @@ from ipaddress import ip_address
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.api.helpers.links.values import Port
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.health.doubts import describe_unmapped_ports
 from kubelab.explain.health.faults import COMPONENT, describe_partition
+from kubelab.explain.health.links.services import REQUEST
 from kubelab.explain.health.problems import Problem, Problems, build_problem
 from kubelab.explain.past import find_object
 from kubelab.explain.records.writers import iter_causes
@@ -159,6 +161,7 @@ class Failure:
         policy, rule = gate["rules"][0]["policy"], explain_drop(gate, self.client)
         text = f"a NetworkPolicy drops the {noun}"
         problem = build_problem(Subject("NetworkPolicy", policy), Reason.DENIED, text, rule)
+        problem = problem._replace(values={"gate": gate})
         if len(gate["selecting"]) > 1:
             return problem._replace(brief=f"{name_policies(gate['selecting'])} drop the {noun}")
         return problem._replace(brief=f"NetworkPolicy {shorten(policy)} drops the {noun}")
@@ -205,9 +208,9 @@ class Failure:
             title = f"{self.name} has no port {self.port}/{protocol}"
             if protocol == "ICMP":
                 title = f"{self.name} forwards only its ports, and a ping uses none"
-            return build_problem(
-                self.subject, Reason.NO_PORT, title, f"It has {join_names(ports)}."
-            )
+            why, wanted = f"It has {join_names(ports)}.", self._build_port(self.port)
+            problem = build_problem(self.subject, Reason.NO_PORT, title, why)
+            return problem._replace(values={"wanted": wanted})
         if self.lacks_endpoints:
             title, cause = f"{self.name} has no ready endpoints", self.problems.find(self.subject)
             why = "" if spec.get("selector") else "It has no selector, so no controller adds any."
@@ -321,7 +324,14 @@ class Failure:
         elif pod and not self.problems.hides_causes:
             why = self._explain_headless(pod, number) or why
         problem = build_problem(subject, Reason.CLOSED_PORT, title, why)
-        return problem._replace(values={"port": port, "open_ports": list(open_ports), "pod": pod})
+        wanted = self._build_port(number)
+        listeners = [(wanted.protocol, one) for one in numbers]
+        listeners += [(one.partition("/")[2], int(one.partition("/")[0])) for one in others]
+        values = {"port": port, "open_ports": list(open_ports), "pod": pod}
+        return problem._replace(values={**values, "wanted": wanted, "listeners": listeners})
+
+    def _build_port(self, number: int) -> Port:
+        return Port(REQUEST, ("port",), number, str(self.events[0].detail.get("protocol")))
 
     def _explain_headless(self, pod: Obj, port: int) -> str:
         """Recognize the port of a headless Service, whose name leads straight to a pod."""

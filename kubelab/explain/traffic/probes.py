@@ -12,6 +12,8 @@ from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, Obj, freeze
+from kubelab.explain.health.inference import Stored
+from kubelab.explain.health.links.policies import find_policy_miss
 from kubelab.explain.health.problems import Problem, Problems, build_problem
 from kubelab.explain.traffic.dns.cause import IN_RECORDS, Decider
 from kubelab.explain.traffic.dns.outcome import judge_lookup
@@ -182,6 +184,7 @@ def explain_failure(twin: ClusterLike, result: Result) -> str:
 def explain_failures(twin: ClusterLike, results: Sequence[Result]) -> dict[str, list[Result]]:
     """Group the failed probes by what stopped them, and explain the first of each group."""
     groups: dict[tuple[object, ...], list[Result]] = {}
+    stored = Problems(twin).stored
     for result in results:
         if result.has_failed:
             stops = [one for one in result.events if "why" in one.detail or "to" in one.detail]
@@ -189,12 +192,19 @@ def explain_failures(twin: ClusterLike, results: Sequence[Result]) -> dict[str, 
             # The same policies are one cause, whichever pod they protect.
             place = str(detail.get("denied_by") or detail.get("why") or detail.get("to"))
             place += "".join(gate["rules"][0]["miss"] for gate in detail.get("gates", ()))
+            place += "".join(_name_near_peer(stored, gate) for gate in detail.get("gates", ()))
             node = stops[0].target if stops and not result.is_denied else ""
             groups.setdefault((result.probe.program, place, node), []).append(result)
     explained: dict[str, list[Result]] = {}
     for group in list(groups.values())[:MAX_EXPLAINED]:
         explained.setdefault(explain_failure(twin, group[0]), []).extend(group)
     return explained
+
+
+def _name_near_peer(stored: Stored, gate: Obj) -> str:
+    """Return the label by which a client just misses a policy, which sets it apart from others."""
+    miss = None if gate["passed"] else find_policy_miss(stored, gate)
+    return miss.found.phrase if miss and miss.found.value is not None else ""
 
 
 def get_client(pod: Obj) -> Client:

@@ -5,11 +5,16 @@ from __future__ import annotations
 from itertools import takewhile
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.api.helpers.links.record import Miss
 from kubelab.api.objects import Obj, controller_of, get, namespace_of
 from kubelab.explain import sentences
 from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.health import routes
 from kubelab.explain.health.certificates import NO_REQUEST, explain_handshake
+from kubelab.explain.health.links.access import find_access_miss
+from kubelab.explain.health.links.requests import find_routing_miss
+from kubelab.explain.health.links.walk import find_miss
+from kubelab.explain.health.links.wording import add_miss
 from kubelab.explain.health.problems import Problems
 from kubelab.explain.past import find_object
 from kubelab.explain.readers.milestones import get_workload
@@ -43,13 +48,21 @@ def describe_request(
     cluster: ClusterLike, start: Event, until: int, noun: str = "The request"
 ) -> Caption:
     """Say what a client that began in `start` had come to by an event, and why if it failed."""
+    return judge_request(cluster, start, until, noun)[0]
+
+
+def judge_request(
+    cluster: ClusterLike, start: Event, until: int, noun: str = "The request"
+) -> tuple[Caption, Miss | None]:
+    """Like `describe_request`, but also return the broken link behind a failure."""
     events = list_consequences(cluster, start, until)
     calls = [one for one in events[1:] if get_depth_change(one) > 0]
     events = [one for one in events if one not in calls]
     end = next(one for one in events[::-1] if one.target == start.target)
     if end.verb == "resolved" and "connects" not in end.detail:
         lookup = next(one for one in events if one.verb == "lookup")
-        return judge_lookup(LookupRecord.read(cluster, lookup, end.id)).caption
+        judged = judge_lookup(LookupRecord.read(cluster, lookup, end.id))
+        return judged.caption, judged.miss
     detail, status, cause = end.detail, end.detail.get("status", 0), None
     routed = routing.find_routing(events)
     host = routing.name_destination(routed) if routed else detail.get("host")
@@ -72,27 +85,50 @@ def describe_request(
         verdict = Caption(f"{request} fails", f"{error.rstrip('.')}.", is_failure=True)
     elif end is start:
         verdict = Caption(f"{request} gets no response", is_failure=True)
-    elif access := _find_refused_access(cluster, start, end):
+    elif refused := _find_refused_request(cluster, start, end):
+        access = read_access(refused)["access"]
         title = f"{noun} to the API server as {name_user(access['user'])} gets HTTP {status}"
         reason = sentences.join_sentences([explain_access(access)])
         verdict = Caption(title, reason, is_failure=True)
     else:
         verdict, cause = _describe_response(cluster, events, request, status, get_responder(end))
     for call in calls[::-1] if verdict.is_failure else ():
-        inner = describe_request(cluster, call, end.id, "The server's own request")
+        inner, miss = judge_request(cluster, call, end.id, "The server's own request")
         if inner.is_failure:
-            return verdict._replace(why=inner.text)
-    return _add_cause(verdict, cause)
+            return verdict._replace(why=inner.text), miss
+    miss = _find_miss(cluster, events, end) if verdict.is_failure else None
+    return add_miss(_add_cause(verdict, cause), miss), miss
 
 
-def _find_refused_access(cluster: ClusterLike, start: Event, end: Event) -> Obj | None:
-    """Return the API server's record of a request that RBAC has refused."""
+def _find_miss(cluster: ClusterLike, events: list[Event], end: Event) -> Miss | None:
+    """Return the link at which a failed request has stopped: a rule, a packet or a permission."""
+    if cluster.history.hides_causes:
+        return None
+    routed = routing.find_routing(events)
+    packets = _list_last_attempt(events, "asks" if routed else "connects")
+    if packets and all(one.detail["verdict"] != "answered" for one in packets):
+        attempt = next(
+            one.detail for one in events[::-1] if one.detail.keys() & {"asks", "connects"}
+        )
+        address, _, port = attempt.get("asks", "").rpartition(":")
+        place = (address, int(port)) if routed else (attempt["connects"], attempt["port"])
+        problems = Problems(cluster, packets[0].id)
+        return find_miss(problems, Failure(problems, packets, *place).find_problem())
+    if routed and ("service" not in routed.detail or routed.detail.get("status") in PROXY_ERRORS):
+        return find_routing_miss(Problems(cluster, routed.id), routed.detail)
+    if refused := _find_refused_request(cluster, events[0], end):
+        return find_access_miss(Problems(cluster, refused.id), refused)
+    return None
+
+
+def _find_refused_request(cluster: ClusterLike, start: Event, end: Event) -> Event | None:
+    """Return the event in which RBAC has refused a request."""
     # In a task, finding the account and its roles is the learner's job.
     if end.detail.get("status") != FORBIDDEN or cluster.history.hides_causes:
         return None
     causes = takewhile(lambda one: one.id > start.id, iter_causes(cluster.trace, end))
-    access = next((read_access(one)["access"] for one in causes if "grants" in one.detail), None)
-    return access if access and not access["is_allowed"] else None
+    request = next((one for one in causes if "grants" in one.detail), None)
+    return request if request and not read_access(request)["access"]["is_allowed"] else None
 
 
 def describe_routed_request(cluster: ClusterLike, routed: Event, until: int) -> Caption:

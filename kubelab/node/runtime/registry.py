@@ -23,6 +23,7 @@ from collections.abc import Iterable
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
+from kubelab.api.helpers.links.nearness import have_same_digits, is_one_edit, is_swap
 from kubelab.node.runtime.filesystem import base_images
 
 if TYPE_CHECKING:
@@ -245,22 +246,12 @@ def _strip_version(word: str) -> str:
 @lru_cache(maxsize=1000)
 def _is_one_typo_away(word: str, known: str) -> bool:
     """Check whether a word differs from a known word by one typo."""
-    if word == known or abs(len(word) - len(known)) > 1:
+    if word == known or not have_same_digits(word, known):
         return False
-    if re.sub(r"\D", "", word) != re.sub(r"\D", "", known):
-        return False
-    start = next(
-        (n for n, pair in enumerate(zip(word, known, strict=False)) if pair[0] != pair[1]),
-        min(len(word), len(known)),
-    )
-    one, other = word[start:], known[start:]
-    if one[:2] == other[1::-1] and len(other) > 1 and one[2:] == other[2:]:
-        return True
-    if len(known) > 5 and word[0] == known[0] and sorted(word) == sorted(known):
-        return True
-    if len(known.partition(".")[0]) < 5:
-        return False
-    return one[1:] == other[1:] or one[1:] == other or one == other[1:]
+    is_shuffled = len(known) > 5 and word[:1] == known[0] and sorted(word) == sorted(known)
+    # Among short names, another letter is often another image.
+    is_long = len(known.partition(".")[0]) >= 5
+    return is_swap(word, known) or is_shuffled or (is_long and is_one_edit(word, known))
 
 
 def is_typo_of(word: str, known: Iterable[str]) -> bool:

@@ -16,6 +16,7 @@ from typing import Any
 
 from kubelab.addons.defaults import build_dns_rbac_objects
 from kubelab.api import kinds
+from kubelab.api.helpers.links.table import list_references
 from kubelab.api.objects import (
     EMPTY,
     NOTHING,
@@ -120,39 +121,21 @@ def _collect_references(
     spec: Obj, space: str, wanted: dict[tuple[str, str, str], dict[str, Any]]
 ) -> None:
     """Record the ServiceAccounts, Secrets and ConfigMaps that a pod needs, with their keys."""
-
-    def add_reference(kind: str, name: Any, *keys: Any) -> None:
-        if name:
-            body = wanted.setdefault((kind, space, str(name)), {})
-            if kind != "v1/ServiceAccount":
-                usual = {str(key): DEFAULT_VALUES.get(str(key), "") for key in keys}
-                body.setdefault("data", {}).update(usual)
-
-    add_reference("v1/ServiceAccount", spec.get("serviceAccountName"))
-    for secret in spec.get("imagePullSecrets") or NOTHING:
-        add_reference("v1/Secret", secret.get("name"))
-    for field in LISTS:
-        for container in spec.get(field) or NOTHING:
-            for source in container.get("envFrom") or NOTHING:
-                add_reference("v1/ConfigMap", get(source, "configMapRef", "name"))
-                add_reference("v1/Secret", get(source, "secretRef", "name"))
-            for variable in container.get("env") or NOTHING:
-                for kind, ref in (("ConfigMap", "configMapKeyRef"), ("Secret", "secretKeyRef")):
-                    reference = get(variable, "valueFrom", ref, default=EMPTY)
-                    add_reference(f"v1/{kind}", reference.get("name"), reference.get("key"))
+    pod = Obj(kind="Pod", metadata=Obj(namespace=space), spec=spec)
     containers = [one for field in LISTS for one in spec.get(field) or NOTHING]
     mounts = [mount for one in containers for mount in one.get("volumeMounts") or NOTHING]
-    for volume in spec.get("volumes") or NOTHING:
-        # Without its key, a subPath would be a directory, which cannot be mounted on a file.
-        paths = [one.get("subPath") for one in mounts if one.get("name") == volume.get("name")]
-        files = [path for path in paths if path and "/" not in path]
-        for source in (volume, *get(volume, "projected", "sources", default=NOTHING)):
-            for kind, field in (("ConfigMap", "configMap"), ("Secret", "secret")):
-                reference = source.get(field) or EMPTY
-                keys = [item.get("key") for item in reference.get("items") or NOTHING] or files
-                add_reference(
-                    f"v1/{kind}", reference.get("name") or reference.get("secretName"), *keys
-                )
+    for reference in list_references(pod):
+        if reference.kind not in ("ServiceAccount", "Secret", "ConfigMap"):
+            continue
+        body = wanted.setdefault((f"v1/{reference.kind}", space, reference.name), {})
+        keys, path = [str(one.value) for one in reference.keys], reference.end.path
+        if path[1] == "volumes" and not keys:
+            # Without its key, a subPath would be a directory, which cannot be mounted on a file.
+            volume = get(pod, *path[:3], "name")
+            paths = [one.get("subPath") for one in mounts if one.get("name") == volume]
+            keys = [one for one in paths if one and "/" not in one]
+        if reference.kind != "ServiceAccount":
+            body.setdefault("data", {}).update({key: DEFAULT_VALUES.get(key, "") for key in keys})
 
 
 def _infer_classes(

@@ -17,6 +17,7 @@ from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 from kubelab.tools.oncall import coverage
 from kubelab.tools.oncall.answer import CERTAIN, LIKELY, NO_ANSWER, UNKNOWN, Answer
+from kubelab.tools.oncall.broken_links import add_broken_link
 from kubelab.tools.oncall.evidence import list_evidence
 
 # How long the scheduler of a new copy may take to sync its caches.
@@ -88,7 +89,8 @@ class Case:
         for obj in objects:
             if get_subject(obj) not in self._seen:
                 self._seen.add(get_subject(obj))
-                answers.append(self._add_root_cause(obj, self._examine(obj)))
+                answer = self._add_root_cause(obj, self._examine(obj))
+                answers.append(add_broken_link(self.problems, obj, answer))
         return tuple(answers)
 
     def _examine(self, obj: Obj) -> Answer:

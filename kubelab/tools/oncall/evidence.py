@@ -10,9 +10,7 @@ from kubelab.explain.health.clues import (
     EXITS,
     find_container,
     format_command,
-    has_been_forbidden,
     list_clues,
-    list_near_bindings,
 )
 from kubelab.explain.health.faults import name_stale_components
 from kubelab.explain.health.problems import Problem, Problems
@@ -70,8 +68,7 @@ def _read_symptom(problems: Problems, root: Problem) -> list[str]:
     facts += _quote(read_log(cluster, node, namespace_of(pod), name_of(pod), name))
     if root.reason in EXITS and (message := read_exit_message(cluster, pod, name)[0]):
         facts.append(f"status: {_shorten(message)}")
-    is_forbidden = has_been_forbidden(cluster, pod)
-    return facts + (list_near_bindings(problems.stored, pod) if is_forbidden else [])
+    return facts
 
 
 def read_component(cluster: ClusterLike, name: str) -> list[str]:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
-from kubelab.explain.health.clues import compare_volumes
 from kubelab.explain.health.inference import is_ready
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.records.reason_names import Reason
@@ -73,9 +72,6 @@ def diagnose_claim(case: Case, claim: Obj) -> Answer:
     if problem.reason == Reason.NO_CLASS:
         classes = join_names(map(name_of, case.stored.list_kind("StorageClass")))
         answer = answer._replace(advice=(*answer.advice, f"Available StorageClasses: {classes}."))
-    if problem.reason != Reason.LOST:
-        offers = compare_volumes(claim, case.stored.list_kind("PersistentVolume"))
-        answer = answer._replace(reasons=tuple(dict.fromkeys([*answer.reasons, *offers])))
     return answer
 
 

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of
 from kubelab.api.selectors import selector_from_set
-from kubelab.explain.health.clues import list_near_labels, list_near_pods, name_open_ports
+from kubelab.explain.health.clues import name_open_ports
 from kubelab.explain.health.doubts import (
     describe_unmapped_ports,
     iter_loopback_servers,
@@ -24,8 +24,9 @@ from kubelab.explain.health.inference import (
     is_active,
     is_ready,
 )
+from kubelab.explain.health.links.services import find_selector_miss
+from kubelab.explain.health.links.wording import describe_miss
 from kubelab.explain.health.problems import RootCause
-from kubelab.explain.sentences import join_sentences
 from kubelab.explain.traffic.probes import (
     Client,
     Probe,
@@ -98,9 +99,10 @@ def _explain_selector(case: Case, service: Obj) -> Answer:
     )
     if workload := find_selected_workload(case.stored, service):
         return Answer(format_about(service), "NoPods", headline, parts=case.follow(workload))
-    near = *list_near_labels(case.stored, service), *list_near_pods(case.stored, service)
-    advice = [join_sentences([one]) for one in near]
-    return Answer(format_about(service), "NoPods", headline, advice=tuple(advice))
+    # Unlike other links, this one is told in a task too, as `kubectl get --show-labels` would.
+    miss = find_selector_miss(case.problems, service)
+    reasons = (describe_miss(miss),) if miss else ()
+    return Answer(format_about(service), "NoPods", headline, reasons)
 
 
 def _check_port_numbers(service: Obj, pods: list[Obj]) -> Iterator[str]:

@@ -142,7 +142,19 @@ class JoinStep(NamedTuple):
         return None if query else cluster.add_nodes(self.machines, like=self.like)
 
 
-Step = PatchStep | RecreateStep | CreateStep | DeleteStep | RepairStep | JoinStep
+class CommandStep(NamedTuple):
+    """Type a line that consists of kubectl commands."""
+
+    command: str
+
+    def carry_out(self, cluster: ClusterLike, query: str = "") -> None:
+        """Run the line, and raise ValueError if it fails."""
+        output = cluster.terminal_session.run(self.command, pause=0)
+        if output.status:
+            raise ValueError(f"{self.command}: {output}")
+
+
+Step = CommandStep | PatchStep | RecreateStep | CreateStep | DeleteStep | RepairStep | JoinStep
 
 
 def strip_server_fields(obj: Obj) -> Obj:

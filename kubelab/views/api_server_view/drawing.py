@@ -20,10 +20,12 @@ BAR_HEIGHT, GAP, INSET, MARK_X, LABEL_X = 32, 6, 12, 17, 32
 NARROW_HEIGHT, NARROW_PITCH, MAX_PATH_LINES = 512, 25, 3
 # The bar keeps this much room for the status, so that the path does not move when that appears.
 STATUS_WIDTH = 180
+# The pieces that have no part in a broken link, and give way to it.
+ROOM = "(link/)?stage/(defaults|.*admission|validation|storage|watches)"
 
 
 def draw(frame: Frame, width: float) -> Picture:
-    picture, count = Picture(HEIGHT, width=width), len(frame["rows"])
+    picture, count = Picture(HEIGHT, width=width, room=ROOM), len(frame["rows"])
     top = _add_request(picture, frame) + GAP
     if width < STACK_BELOW:
         _add_rows(picture, frame, top, width - 2, NARROW_PITCH)

@@ -36,6 +36,8 @@ INKS = {
     "failed": "deep-alarm",
     "stopped": "deep-alarm",
 }
+# The pieces that have no part in a broken link, and give way to it.
+ROOM = "loop/.*|manager"
 
 
 class Box(NamedTuple):
@@ -70,7 +72,10 @@ def _choose_layout(picture_width: float, capacity: int) -> Layout:
 
 
 def draw(frame: Frame, width: float) -> Picture:
-    picture, layout = Picture(HEIGHT, width=width), _choose_layout(width, frame["capacity"])
+    picture, layout = (
+        Picture(HEIGHT, width=width, room=ROOM),
+        _choose_layout(width, frame["capacity"]),
+    )
     _draw_api_server(picture, frame)
     top = layout.top
     for row in frame["rows"]:

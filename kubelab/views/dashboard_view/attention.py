@@ -8,10 +8,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.helpers.links.record import Miss
 from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import get
 from kubelab.explain.health import routes
 from kubelab.explain.health.inference import get_subject
+from kubelab.explain.health.links.requests import find_route_miss
+from kubelab.explain.health.links.walk import find_miss
+from kubelab.explain.health.links.wording import is_told, write_sentence
 from kubelab.explain.health.problems import Problem, Problems, build_problem
 from kubelab.explain.health.summary import list_troubles
 from kubelab.explain.records.holds import find_subject, name_subject
@@ -29,7 +33,7 @@ def list_problems(cluster: ClusterLike, cursor: Cursor) -> list[dict[str, str]]:
     problems = cursor.read_problems(cluster)
     is_at_rest = cursor.event >= len(cluster.trace) and is_settled(cluster.world)
     troubles = [
-        one
+        _add_miss(one, find_miss(problems, one))
         for one in list_troubles(problems)
         if is_at_rest or not one.is_passing or _has_lasted(problems, one)
     ]
@@ -54,7 +58,14 @@ def _iter_route_problems(problems: Problems, *, is_at_rest: bool) -> Iterator[Pr
                 subject = get_subject(obj)
                 for address, reason in routes.list_faults(problems, obj)[:1]:
                     text = f"{name_subject(subject)} cannot serve {address}, because {reason}"
-                    yield build_problem(subject, Reason.DEAD_ROUTE, text)
+                    problem = build_problem(subject, Reason.DEAD_ROUTE, text)
+                    yield _add_miss(problem, find_route_miss(problems, obj))
+
+
+def _add_miss(problem: Problem, miss: Miss | None) -> Problem:
+    if miss is None or is_told(miss, problem.text):
+        return problem
+    return problem._replace(text=f"{problem.text}. {write_sentence(miss).removesuffix('.')}")
 
 
 def _has_lasted(problems: Problems, problem: Problem) -> bool:

@@ -51,6 +51,8 @@ RUNTIME_TOP, FIELDS_HEIGHT = 108, 32
 # On a narrow screen, arrows come down to the left of the pod.
 NARROW_LEFT = 26
 NOT_CREATED = "Pod not created yet"
+# The pieces that have no part in a broken link, and give way to it.
+ROOM = "kubelet|runtime|links|calls|reports|call/.*"
 
 
 def measure_runtime(width: float) -> float:
@@ -93,7 +95,7 @@ def draw(data: Frame, width: float) -> Picture:
     if _is_kubelet_stopped(data):
         # The last step's messages date from before the kubelet stopped.
         data = data | {"sends": [], "reports": [], "contact": None}
-    picture, is_narrow = Picture(HEIGHT, width=width), width < STACK_BELOW
+    picture, is_narrow = Picture(HEIGHT, width=width, room=ROOM), width < STACK_BELOW
     picture.put("choice", 0 if is_narrow else width - CHOICE_WIDTH, 1, CHOICE_WIDTH, 26, "")
     top = _add_api_server(picture, data) + NODE_TOP - BAR_HEIGHT
     _add_components(picture, data, top)

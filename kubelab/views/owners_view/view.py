@@ -16,11 +16,13 @@ from itertools import islice
 from typing import Any, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.api.helpers.links.labels import read_labels
 from kubelab.api.helpers.revisions import REVISION
-from kubelab.api.objects import Obj, controller_of, get, name_of
+from kubelab.api.objects import Obj, controller_of, get, labels_of, name_of
+from kubelab.api.selectors import selector_from_set
 from kubelab.explain.chapters.chapter import Chapter
 from kubelab.explain.cut import Cut
-from kubelab.explain.health.near_misses import find_closest_pod, is_selected
+from kubelab.explain.health.links.services import Candidate, compare_selector
 from kubelab.explain.past import find_object, split_name
 from kubelab.explain.records.actions import is_user_action
 from kubelab.explain.records.outages import Outages
@@ -618,14 +620,17 @@ def _describe_service(
         return [one for one in objects if one["metadata"].get("namespace") == namespace]
 
     def list_matching(pods: list[Obj]) -> list[str]:
-        return [name_of(pod) for pod in keep_local(pods) if is_selected(selector, pod)]
+        chosen = selector_from_set(selector)
+        return [name_of(pod) for pod in keep_local(pods) if chosen.matches(labels_of(pod))]
 
     matching, former = list_matching(nearby.pods), list_matching(nearby.former)
     near = None
     if not matching:
         # If its own pods have been deleted, the selector has no typo.
         pods = [pod for pod in keep_local(nearby.pods) if not former or name_of(pod) in former]
-        near = find_closest_pod(svc, pods, keep_local(nearby.services))
+        candidates = [Candidate(pod, read_labels(pod)) for pod in pods]
+        miss = compare_selector(svc, candidates, keep_local(nearby.services))
+        near = miss.found.obj if miss else None
     written = [step.old for step in steps if step.write.kind == "Pod" and step.old]
     lists = [
         cite_object(

@@ -49,6 +49,8 @@ PHONE_SLOTS = {
     "url": (0.025, 0.95, 1),
     "send": (0.56, 0.42, 0),
 }
+# The pieces that have no part in a broken link, and give way to it.
+ROOM = "ndots|queries|response|backends|(query|node|pod|gate|rule-table)/.*"
 
 
 class Route(NamedTuple):
@@ -61,7 +63,7 @@ class Route(NamedTuple):
 
 def start_picture(pod: str, tone: str, width: float, *, is_preview: bool = False) -> Picture:
     """Return a picture with the client's card, on which `place_control` puts the controls."""
-    picture = Picture(height=HEIGHT, width=width)
+    picture = Picture(height=HEIGHT, width=width, room=ROOM)
     height = 72 if width < STACK_BELOW else 50
     picture.put("card", 0, 0, width, height, draw_panel(width, height, dashed=is_preview))
     if "/" in pod:

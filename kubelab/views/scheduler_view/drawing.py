@@ -37,11 +37,13 @@ CRITERIA = (
 IDLE = "The scheduler has no more work with this pod, because it never moves one that has a node."
 # A note has a key, a text, a color and the facts behind the text.
 Note = tuple[str, str, str, list[Fact]]
+# The pieces that have no part in a broken link, and give way to it.
+ROOM = "axis|header|pending|no-preemption|volume|(row|app|bar|node|verdict|replica|more|pod)/.*"
 
 
 def draw(data: Frame, width: float) -> Picture:
     """Draw a frame of the scheduler view."""
-    picture = Picture(HEIGHT, width=width)
+    picture = Picture(HEIGHT, width=width, room=ROOM)
     is_stacked, has_pod = width < STACK_BELOW, bool(data["needs"])
     top = (
         STACKED_CARD_HEIGHT + CHIPS_HEIGHT * bool(_list_rules(data)) if is_stacked else CARD_HEIGHT

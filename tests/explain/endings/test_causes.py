@@ -35,8 +35,11 @@ CASES = {
         "create role reader --verb=get --resource=pods -n shop",
         "create rolebinding ada --role=reader --user=ada",
     ),
-    "Pods in default match": (SHOP, MENU, "create service clusterip menu --tcp=80 -n shop"),
-    "targetPort http names no port": (MENU, "expose pod menu --port=80 --target-port=http"),
+    "pod menu matches in default": (SHOP, MENU, "create service clusterip menu --tcp=80 -n shop"),
+    "port name http, and pod menu declares none": (
+        MENU,
+        "expose pod menu --port=80 --target-port=http",
+    ),
     "nothing maps port 8080": HEADLESS,
     "node-2 has the untolerated taint gpu=yes": (
         "cordon node-1",

@@ -59,9 +59,15 @@ MISSES = {
     ),
 }
 MISMATCHES = {
-    "Secret db has only the key db-root.txt": (SECRET, READING),
-    "only the key db-root.txt": (SECRET, build_shop(volumes=[{"name": "db", "secret": ITEMS}])),
-    "labeled app=shop": (build_shop(), "expose deployment shop --port=80 --selector=name=shop"),
+    "the key key.txt, and Secret db has db-root.txt": (SECRET, READING),
+    "key.txt, and Secret db has db-root.txt": (
+        SECRET,
+        build_shop(volumes=[{"name": "db", "secret": ITEMS}]),
+    ),
+    "Deployment shop have app=shop": (
+        build_shop(),
+        "expose deployment shop --port=80 --selector=name=shop",
+    ),
 }
 IN_TASK = [False, pytest.param(True, marks=pytest.mark.sweep)]
 

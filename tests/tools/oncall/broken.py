@@ -209,7 +209,7 @@ DEFAULT = {
     ),
     "volume too small": (
         [make("PersistentVolume", "disk", **VOLUME), claim("big", "5Gi", storageClassName=""), 5],
-        ("pvc/big", "Pending", "it requests 5Gi", "disk is Available and has 1Gi"),
+        ("pvc/big", "Pending", "asks for size 5Gi", "volume disk has 1Gi"),
     ),
     "failing CronJob": (
         ["create cronjob sync --image=busybox --schedule='* * * * *' -- sh -c 'exit 7'", 100],

@@ -88,7 +88,7 @@ ANSWERS = [
     ("large", "Unschedulable", "cpu instead of 5"),
     ("default/large", "Unschedulable", "3 nodes have no room for the requested 5 CPU (at most 4"),
     ("deployment/tight/many", "Degraded", "raise the quota compute to requests.cpu=1600m"),
-    ("svc/astray", "NoPods", "Pod good is labeled app=good"),
+    ("svc/astray", "NoPods", "pod good has app=good"),
     ("pvc/gold", "NoClass", "Available StorageClasses: standard"),
     ("node/node-1", "Healthy", "accepts new pods"),
 ]

@@ -92,7 +92,7 @@ skip 70s""")
             "rewrites /x to /",
             "rewrites to /",
         ),
-        slow("", ingress("b.test/=shop:81"), "cannot serve b.test/", "shop:81"),
+        slow("", ingress("b.test/=shop:81"), "cannot serve b.test/", "81 to 80 in Ingress extra"),
         slow(
             FORWARD, "curl localhost:8080", "no rule has its host", "You localhost/ gets HTTP 404"
         ),

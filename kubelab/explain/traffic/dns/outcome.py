@@ -4,11 +4,14 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from kubelab.api.helpers.links.record import Miss
 from kubelab.explain.captions import Caption, join_sentences
+from kubelab.explain.health.links.wording import add_miss
 from kubelab.explain.sentences import to_upper
 from kubelab.explain.traffic.dns import client, loading, plugins, services
 from kubelab.explain.traffic.dns.cause import Cause, Decider
 from kubelab.explain.traffic.dns.meaning import Meaning, find_intended_query, read_meaning
+from kubelab.explain.traffic.dns.misses import find_lookup_miss
 from kubelab.explain.traffic.dns.record import (
     FINAL_RCODES,
     LookupRecord,
@@ -37,6 +40,7 @@ class Verdict(NamedTuple):
 
     caption: Caption
     cause: Cause
+    miss: Miss | None = None
 
 
 def judge_lookup(record: LookupRecord) -> Verdict:
@@ -65,7 +69,9 @@ def judge_lookup(record: LookupRecord) -> Verdict:
         # The new Corefile may have been written for this name, so neither fact is given as a cause.
         title = f"{name} {verb}, and CoreDNS still uses its old Corefile"
         return Verdict(Caption(title, f"The new one is invalid: {error}.", True), cause)
-    return Verdict(Caption(f"{name} {verb}, because {cause.title}", cause.why, True), cause)
+    caption = Caption(f"{name} {verb}, because {cause.title}", cause.why, True)
+    miss = find_lookup_miss(record, cause)
+    return Verdict(add_miss(caption, miss), cause, miss)
 
 
 def _list_values(record: LookupRecord, query: Query) -> list[str]:

@@ -19,11 +19,14 @@ from kubelab.addons.load.statistics import FailureKind
 from kubelab.api import kinds
 from kubelab.api.clusterlike import SnapshotLike
 from kubelab.api.formats import jsonpath
+from kubelab.api.helpers.links.record import Grade, Link
 from kubelab.api.objects import Obj, freeze, get, labels_of, name_of, namespace_of
 from kubelab.api.rest import build_url
 from kubelab.cluster.cluster import Cluster
 from kubelab.explain.health import clues, doubts, placement, refusals
 from kubelab.explain.health.inference import get_subject
+from kubelab.explain.health.links.services import find_selector_miss
+from kubelab.explain.health.links.wording import describe_candidate
 from kubelab.explain.health.problems import Problem, Problems
 from kubelab.explain.records.holds import find_subject
 from kubelab.explain.records.outages import Outages
@@ -305,7 +308,9 @@ def _reveal_clue(problems: Problems, root: Problem, obj: Obj) -> str:
     """Return the clue to a root cause that Kubernetes' own messages leave out, if any."""
     cluster = problems.cluster
     if root.reason == Reason.NO_MATCHING_PODS:
-        return "".join(clues.list_near_labels(problems.stored, obj))
+        miss = find_selector_miss(problems, obj)
+        is_label = miss and miss.link is Link.POD_LABEL and miss.grade is not Grade.WEAK
+        return describe_candidate(miss) if miss and is_label else ""
     if obj["kind"] != "Pod":
         return ""
     if root.reason == Reason.UNSCHEDULABLE:

@@ -45,6 +45,8 @@ MIN_ARROW_LENGTH = 9
 MAX_CAPTION_LENGTH = 160
 
 _get_layout = lru_cache(maxsize=16)(Layout)
+# The pieces that have no part in a broken link, and give way to it.
+ROOM = r"etcd-\d+|card/.*"
 
 
 def build_layout(data: Frame, width: float) -> Layout:
@@ -68,7 +70,7 @@ def build_layout(data: Frame, width: float) -> Layout:
 def draw(data: Frame, width: float) -> Picture:
     """Draw a frame of the map."""
     layout = build_layout(data, width)
-    picture = Picture(layout.height, width=width)
+    picture = Picture(layout.height, width=width, room=ROOM)
     _draw_links(picture, layout, data)
     control_plane.draw_control_plane(picture, layout, data)
     draw_zones(picture, layout)

@@ -28,6 +28,7 @@ from kubelab.views.core.controls.objects import list_selection_controls
 from kubelab.views.core.controls.plain import add_plain_control
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.drawing.picture import Picture, Piece
+from kubelab.views.core.frames.broken_links import list_mend_controls
 from kubelab.views.core.kind import BY_CHAPTER, SWEEP
 from kubelab.views.core.spoilers import hides_drawings
 from kubelab.views.core.stepping import moves, outcome, search
@@ -70,6 +71,7 @@ def list_controls(view: View, frame: dict[str, Any] | None = None) -> list[Contr
         if kind.related and not view.outermost.describe_tabs():
             selected = [*selected, *_offer_related_view(kind.related(view, *selection))]
     selected = [replace(one, place="selection") for one in selected]
+    controls = [*controls, *list_mend_controls(view)]
     return [*controls, *selected, *view.outermost.list_shared_controls(view)]
 
 

@@ -192,6 +192,8 @@ class Picture:
     margin: float = 2
     # The fields that new pieces get while a row of a scrolling list is being drawn.
     row_fields: dict[str, Any] = field(default_factory=dict)
+    # A pattern for the keys of the pieces whose place a broken link takes, if it can show one.
+    room: str = ""
 
     def put(
         self,

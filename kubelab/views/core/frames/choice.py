@@ -29,6 +29,7 @@ from kubelab.sim.running.settling import next_work_time
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.frames import headline
 from kubelab.views.core.frames.account import Account
+from kubelab.views.core.frames.broken_links import describe_broken_link
 from kubelab.views.core.frames.headline import Headline
 from kubelab.views.core.frames.words import Words
 from kubelab.views.core.inspection import causes, health
@@ -67,6 +68,7 @@ def choose_headline(
     else:
         step = headline.lead_step(view, _describe_step(view, words))
         chosen = _add_breakage(view, step, breakage)
+    chosen = chosen.add(describe_broken_link(view, f"{chosen.what} {chosen.why}"))
     chosen = _guide(view, chosen).add(view.player.tour.describe_step())
     return chosen if view.desk.experiment else _hide_cause(view.owner, chosen, words)
 

@@ -19,6 +19,7 @@ from kubelab.views.core.drawing.picture import (
 from kubelab.views.core.drawing.sweep import describe_sweep, draw_sweep
 from kubelab.views.core.experiment import add_experiment
 from kubelab.views.core.frames import header, headline
+from kubelab.views.core.frames.broken_links import add_broken_link
 from kubelab.views.core.frames.words import Words, mark_changed_cells, plural
 from kubelab.views.core.inspection import causes
 from kubelab.views.core.kind import BY_CHAPTER, SWEEP
@@ -99,6 +100,10 @@ class Renderer:
                 one for one in picture.pieces if not one.way and one.kind != "message"
             ]
             picture.keys = {piece.key for piece in picture.pieces}
+        is_hypothetical = frame.get("preview") or frame.get("what_if")
+        if picture.room and not is_hypothetical:
+            with lock_of(view.cluster), use_names_of(view.cluster):
+                add_broken_link(view, picture)
         return picture, view.kind.words(frame)
 
     def draw_before_step(self, frame: dict[str, Any] | None = None) -> Picture | None:

@@ -70,7 +70,7 @@ your-app/write:
     swapped ports: its clients port 5678
     no targetPort: is 9000, where nothing is listening. The Service selects the pods with app=greeter, which listen on 5678
     an undeclared port name: the port that its targetPort names
-    a copied selector: no pod matches app=hello. The pods of greeter are labeled app=greeter
+    a copied selector: no pod matches app=hello. The pods of Deployment greeter have app=greeter
     no selector: no selector
     no separator: put a line with ---
     a leftover with the old name: hello

@@ -1,0 +1,201 @@
+"""Turn a likely miss into the commands that make its two ends agree.
+
+No command discards data or spells out a value of a Secret. An object that has the wrong name is
+copied and stays, a bound claim or volume is never recreated, and a claim moves with its volume.
+"""
+
+from __future__ import annotations
+
+import json
+import shlex
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from kubelab.api.helpers.links.record import End, Grade, Link, Miss, Patch, set_field
+from kubelab.api.helpers.links.table import CLAIM, TEMPLATES, VOLUME, list_references
+from kubelab.api.helpers.status_conditions import is_ready
+from kubelab.api.objects import Obj, get, name_of, namespace_of, walk_leaves
+from kubelab.explain.health.inference import Stored, get_subject
+from kubelab.explain.health.links.wording import NOUNS, format_value, name_holder
+from kubelab.explain.health.problems import Problems
+from kubelab.explain.past import find_object
+from kubelab.explain.records.origins import find_last_write
+from kubelab.sim.records.reasons import Subject
+
+# The API server refuses a change to any path that has one of these steps.
+IMMUTABLE: dict[str, tuple[str, ...]] = {
+    "Pod": ("spec",),
+    "Job": ("template",),
+    "StatefulSet": ("serviceName", "volumeClaimTemplates"),
+    CLAIM: ("spec",),
+    VOLUME: ("nodeAffinity",),
+    "RoleBinding": ("roleRef",),
+    "ClusterRoleBinding": ("roleRef",),
+}
+# The fields that the cluster has filled in for one object, and that a new one must not repeat.
+ASSIGNED: dict[str, tuple[str, ...]] = {
+    "Service": ("clusterIP", "clusterIPs", "nodePort", "healthCheckNodePort"),
+    "Job": ("selector", "controller-uid", "batch.kubernetes.io/controller-uid"),
+    "PriorityClass": ("globalDefault",),
+}
+DEFAULT_MARK = "is-default-class"
+
+
+class Mend(NamedTuple):
+    """A remedy for a broken link.
+
+    Attributes:
+        label: A few words for a button.
+        text: A sentence that says what changes, and whether anything is recreated.
+        commands: The lines to type. There are none if the request itself has to change.
+        target: The object that they change or copy.
+        patch: The JSON patch that they apply to it.
+    """
+
+    label: str
+    text: str
+    commands: tuple[str, ...] = ()
+    target: Subject | None = None
+    patch: Patch = ()
+
+
+def find_mend(problems: Problems, miss: Miss | None) -> Mend | None:
+    """Return the remedy for a likely miss, in the object that the user has changed last."""
+    if miss is None or miss.grade is not Grade.LIKELY:
+        return None
+    ends = [(miss.wanted, miss.found), (miss.found, miss.wanted)]
+
+    def find_age(pair: tuple[End, End]) -> int:
+        obj = pair[0].obj
+        return -find_last_write(problems.cluster, get_subject(obj), problems.event) if obj else 0
+
+    for end, other in sorted(ends, key=find_age):
+        if end.obj and end.patch and (mend := _build_mend(problems.stored, miss, end, other)):
+            return mend._replace(target=get_subject(end.obj), patch=end.patch)
+    if miss.wanted.obj is None and miss.link in (Link.NAME, Link.WORKLOAD):
+        return Mend("", f"Use the name {miss.found.value}.")
+    return None
+
+
+def _build_mend(stored: Stored, miss: Miss, end: End, other: End) -> Mend | None:
+    obj, who, value = end.obj or Obj(), name_holder(end), format_value(other.value)
+    kind = obj["kind"]
+    if end.path == ("metadata", "namespace") and kind == CLAIM:
+        text = f"Move {who} to namespace {value}, which recreates it with the same volume."
+        return Mend(f"Move it to {value}", text, tuple(_iter_move(stored, obj, end)))
+    if end.path == ("metadata", "namespace"):
+        text = f"Copy {who} to namespace {value}."
+        return Mend(f"Copy it to {value}", text, (_build_pipeline(obj, end.patch, "create"),))
+    if end.path == ("metadata", "name"):
+        text = f"Copy {who} to the name {value}."
+        return Mend(f"Copy it as {value}", text, (_build_pipeline(obj, end.patch, "create"),))
+    label, text = _describe_change(miss, end, other)
+    is_immutable = any(step in IMMUTABLE.get(kind, ()) for step in end.path)
+    if not is_immutable:
+        commands = [f"kubectl patch {_format_target(obj)} {_format_patch(end.patch)}"]
+        return Mend(label, f"{text}.", (*commands, *_iter_stuck_pods(stored, obj, end)))
+    if _holds_data(obj):
+        return None
+    commands = [_build_pipeline(obj, end.patch, "replace --force")]
+    if "volumeClaimTemplates" in end.path:
+        commands = list(_iter_template_change(stored, obj, commands[0]))
+    text += f", which recreates the {NOUNS.get(kind, 'pod' if kind == 'Pod' else kind)}."
+    return Mend(f"Recreate it with {value}", text, tuple(commands))
+
+
+def _describe_change(miss: Miss, end: End, other: End) -> tuple[str, str]:
+    who, step = name_holder(end), end.patch[0]
+    old, new = format_value(end.value), format_value(step.get("value", other.value))
+    if miss.link is Link.POLICY_PORT and other.phrase:
+        return f"Allow {other.phrase} too", f"Allow {other.phrase} too in {who}"
+    if end is miss.found and end.key_of is not None:
+        noun = "key" if miss.link is Link.KEY else "label"
+        return f"Add the {noun} {other.value}", f"Add the {noun} {other.value} to {who}"
+    if miss.link is Link.RULE and isinstance(end.value, list):
+        added = format_value(other.value)
+        return f"Add {added}", f"Add {added} to the {end.path[-1]} of {who}"
+    if isinstance(step.get("value"), dict):
+        new = format_value(other.value)
+    if end.value is None:
+        return f"Set it to {new}", f"Set {end.path[-1]} to {new} in {who}"
+    place = "on" if get(end.obj, "kind") == "Node" else "in"
+    return f"Change it to {new}", f"Change {old} to {new} {place} {who}"
+
+
+def _holds_data(obj: Obj) -> bool:
+    """Check whether deleting an object could delete files, or cut them off from their claim."""
+    if obj["kind"] == "StatefulSet":
+        policy = get(obj, "spec", "persistentVolumeClaimRetentionPolicy", "whenDeleted")
+        return bool(policy == "Delete")
+    if obj["kind"] == "Pod":
+        # Once a container has run, it may have written to an emptyDir.
+        statuses = get(obj, "status", "containerStatuses", default=())
+        volumes = get(obj, "spec", "volumes", default=())
+        has_disk = any("emptyDir" in one or "ephemeral" in one for one in volumes)
+        return has_disk and any(one.get("containerID") for one in statuses)
+    return obj["kind"] in (CLAIM, VOLUME) and get(obj, "status", "phase") in ("Bound", "Released")
+
+
+def _iter_stuck_pods(stored: Stored, obj: Obj, end: End) -> Iterator[str]:
+    """Delete the pods that a changed template does not reach, because they never became Ready."""
+    has_rollout = obj["kind"] in ("Deployment", "DaemonSet")
+    if obj["kind"] in TEMPLATES and "template" in end.path and not has_rollout:
+        for pod in stored.list_pods(obj):
+            if not is_ready(pod):
+                yield f"kubectl delete {_format_target(pod)}"
+
+
+def _iter_template_change(stored: Stored, owner: Obj, replace: str) -> Iterator[str]:
+    """Recreate a StatefulSet, and then those of its claims that have never had a volume."""
+    yield replace
+    for pod in stored.list_pods(owner):
+        keys = [one.key for one in list_references(pod) if one.kind == CLAIM]
+        claims = filter(None, (find_object(stored.moment, CLAIM, key) for key in keys))
+        own = [one for one in claims if name_of(one).endswith(f"-{name_of(pod)}")]
+        if pending := [one for one in own if not get(one, "spec", "volumeName")]:
+            yield from (f"kubectl delete {_format_target(one)}" for one in pending)
+            yield f"kubectl delete {_format_target(pod)} --ignore-not-found"
+
+
+def _iter_move(stored: Stored, claim: Obj, end: End) -> Iterator[str]:
+    """Move a claim. Its volume is reserved for the new one before the old one is deleted."""
+    name = get(claim, "spec", "volumeName")
+    if volume := find_object(stored.moment, VOLUME, name) if name else None:
+        reference = {"namespace": end.patch[0]["value"], "name": name_of(claim)}
+        patch = set_field(volume, ("spec", "claimRef"), reference)
+        yield f"kubectl patch {_format_target(volume)} {_format_patch(patch)}"
+    unbound = set_field(claim, ("metadata", "annotations"), None) if name else ()
+    yield _build_pipeline(claim, (*end.patch, *unbound), "create")
+    yield f"kubectl delete {_format_target(claim)}"
+
+
+def _build_pipeline(obj: Obj, patch: Patch, verb: str) -> str:
+    """Return the command that pipes a changed copy of an object to a kubectl verb."""
+    assigned = dict.fromkeys(_iter_assigned_paths(obj))
+    removals = tuple(op for path in assigned for op in set_field(obj, path, None))
+    return (
+        f"kubectl get {_format_target(obj)} -o yaml | kubectl patch --local -f - "
+        f"{_format_patch((*patch, *removals))} -o yaml | kubectl {verb} -f -"
+    )
+
+
+def _iter_assigned_paths(obj: Obj) -> Iterator[tuple[str | int, ...]]:
+    fields = ASSIGNED.get(obj["kind"], ())
+    for path, value in walk_leaves(obj):
+        depth = next((at for at, step in enumerate(path) if step in fields), None)
+        # A headless Service has the ClusterIP None, and stays headless.
+        if depth is not None and value != "None" and path[0] != "status":
+            if "managedFields" not in path:
+                yield path[: depth + 1]
+        elif path[:2] == ("metadata", "annotations") and str(path[-1]).endswith(DEFAULT_MARK):
+            yield path
+
+
+def _format_target(obj: Obj) -> str:
+    namespace = namespace_of(obj)
+    words = [obj["kind"].lower(), name_of(obj)] + ["-n", namespace] * bool(namespace)
+    return shlex.join(words)
+
+
+def _format_patch(patch: Patch) -> str:
+    return f"--type=json -p {shlex.quote(json.dumps(patch, separators=(',', ':')))}"

@@ -1,0 +1,103 @@
+"""Find the rule of a NetworkPolicy that the smallest edit would make allow a connection."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from kubelab.api.helpers.links import labels, values
+from kubelab.api.helpers.links.nearness import is_near
+from kubelab.api.helpers.links.record import End, FieldPath, Grade, Link, Miss, choose_nearest
+from kubelab.api.helpers.links.table import iter_paths, read_end
+from kubelab.api.helpers.links.values import Port
+from kubelab.api.objects import Obj, get, namespace_of
+from kubelab.explain.health.inference import Stored
+from kubelab.explain.health.links.objects import list_in, read_pod_labels
+from kubelab.explain.past import find_object
+from kubelab.network.policy import get_pod_info, parse_policy
+
+CONNECTION = "the connection"
+# Each item is one field that keeps a rule from matching. None is one that no edit is known for.
+type Differences = list[Miss | None]
+
+
+def find_policy_miss(stored: Stored, gate: Obj) -> Miss | None:
+    """Return the one field by which a rule misses a connection that a kernel has dropped."""
+    pod, peer = (find_object(stored.moment, "Pod", gate[one]) for one in ("pod", "peer"))
+    if pod is None:
+        return None
+    direction, (number, _, protocol) = gate["direction"], gate["port"].partition("/")
+    if not number.isdecimal():
+        return None
+    port = Port(CONNECTION, ("port",), int(number), protocol or "TCP")
+    server, side = (pod, "from") if direction == "ingress" else (peer, "to")
+    misses = []
+    for policy in list_in(stored, "NetworkPolicy", namespace_of(pod)):
+        if getattr(parse_policy(policy), direction) is None:
+            continue
+        own = _compare_labels(policy, ("spec", "podSelector"), read_pod_labels(stored, pod))
+        # A policy for other pods is no candidate, unless a slip keeps it from selecting this one.
+        if any(one is None or one.grade is not Grade.LIKELY for one in own):
+            continue
+        for rule in iter_paths(policy, f"spec.{direction}.*"):
+            ports = _compare_ports(policy, rule, port, server)
+            for peers in _iter_peer_differences(stored, policy, (*rule, side), peer):
+                if len(differences := [*own, *ports, *peers]) == 1:
+                    misses += differences
+    return choose_nearest(misses)
+
+
+def _compare_labels(policy: Obj, path: FieldPath, candidate: labels.Labeled) -> Differences:
+    unmet = labels.list_unmet(labels.read_selector(policy, path), candidate.labels)
+    return [labels.compare_label(Link.PEER, one, candidate) for one in unmet]
+
+
+def _iter_peer_differences(
+    stored: Stored, policy: Obj, side: FieldPath, peer: Obj | None
+) -> Iterator[Differences]:
+    if not get(policy, *side):
+        yield []
+    for path in iter_paths(policy, "*", side) if peer else ():
+        entry = get(policy, *path)
+        namespace = find_object(stored.moment, "Namespace", namespace_of(peer))
+        if "ipBlock" in entry or peer is None or namespace is None:
+            continue
+        pods = _compare_labels(policy, (*path, "podSelector"), read_pod_labels(stored, peer))
+        if "namespaceSelector" in entry:
+            candidate = labels.read_labels(namespace)
+            yield pods + _compare_labels(policy, (*path, "namespaceSelector"), candidate)
+        elif namespace_of(peer) == namespace_of(policy):
+            yield pods
+
+
+def _compare_ports(policy: Obj, rule: FieldPath, port: Port, server: Obj | None) -> Differences:
+    named = get_pod_info(server).ports if server else ()
+    names = [name for name, *place in named if place == [port.protocol, port.number]]
+    allowed, misses = [], []
+    paths = list(iter_paths(policy, "ports.*", rule))
+    for path in paths:
+        entry = get(policy, *path)
+        first, protocol = entry.get("port"), entry.get("protocol", "TCP")
+        is_in_range = isinstance(first, int) and first <= port.number <= entry.get("endPort", first)
+        if is_in_range or first is None or first in names:
+            allowed.append(Port(policy, (*path, "port"), port.number, protocol))
+        elif isinstance(first, int):
+            allowed.append(Port(policy, (*path, "port"), first, protocol))
+        elif near := [name for name in names if is_near(first, name)]:
+            wanted = read_end(policy, (*path, "port")).with_patch_to(near[0])
+            found = End(CONNECTION, ("port",), near[0])
+            misses.append(Miss(Link.POLICY_PORT, wanted, found, Grade.LIKELY))
+    if not paths or any(one[2:] == port[2:] for one in allowed):
+        return []
+    miss = values.compare_ports(Link.POLICY_PORT, port, allowed)
+    return [choose_nearest([*misses, miss and _turn_to_policy(miss, rule, port)])]
+
+
+def _turn_to_policy(miss: Miss, rule: FieldPath, port: Port) -> Miss:
+    """Put the policy's end first. Only a protocol is taken for a slip, and the old one stays."""
+    wanted, found = miss.found.without_patch(), miss.wanted
+    if isinstance(found.value, int):
+        return miss._replace(wanted=wanted, found=found, grade=Grade.FACT)
+    count = len(get(wanted.obj, *rule, "ports"))
+    entry = {"port": port.number, "protocol": port.protocol}
+    patch = wanted._replace(path=(*rule, "ports", count)).with_patch_to(entry).patch
+    return miss._replace(wanted=wanted._replace(patch=patch), found=found)

@@ -1,0 +1,253 @@
+"""Draw a broken link: the two pieces of YAML, with the difference marked.
+
+Each view names the pieces that have no part in such a failure (`Picture.room`), and the link takes
+their place. If they leave too little room, as on a phone, it goes below the picture instead.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from typing import NamedTuple
+
+from kubelab.api.helpers.links.record import End, Grade, Link, Miss
+from kubelab.api.objects import key_of
+from kubelab.explain.health.links.mends import Mend
+from kubelab.explain.health.links.wording import name_holder
+from kubelab.views.core.drawing.diagram import draw_label
+from kubelab.views.core.drawing.evidence import Fact, cite_object, constant
+from kubelab.views.core.drawing.fonts import count_columns, measure_text, wrap_code, wrap_text
+from kubelab.views.core.drawing.picture import Picture, Piece, draw_line, draw_rect, draw_text
+
+# The piece on which the button of the remedy sits.
+MEND = "link/mend"
+PADDING, TITLE_HEIGHT, SIGN_SIZE, BUTTON_HEIGHT, NOTE_PITCH = 10, 24, 22, 26, 16
+# From this width on, the two ends stand side by side.
+MIN_ROW_WIDTH, MIN_WIDTH, ROW_GAP, GAP = 500, 180, 56, 4
+# A policy, a role or a namespace may be meant to keep a client out, which its own view shows.
+INTENDED = (Link.PEER, Link.POLICY_PORT, Link.RULE, Link.SUBJECT, Link.NAMESPACE)
+# These steps of a path say nothing that the box's title does not.
+OBVIOUS_STEPS = ("spec", "template")
+MAX_PARENT_LENGTH = 30
+
+
+class Line(NamedTuple):
+    """A line of YAML, whose middle part is marked."""
+
+    before: str
+    marked: str = ""
+    after: str = ""
+
+
+class Area(NamedTuple):
+    x: float
+    y: float
+    w: float
+    h: float
+
+    def contains(self, piece: Piece) -> bool:
+        x, y = piece.x + piece.w / 2 - self.x, piece.y + piece.h / 2 - self.y
+        return 0 < x < self.w and 0 < y < self.h
+
+
+def is_drawn(miss: Miss) -> bool:
+    """Check that two values are known to belong together. Otherwise a sentence is enough."""
+    return miss.grade is Grade.LIKELY or (miss.grade is Grade.FACT and miss.link not in INTENDED)
+
+
+def _format_yaml(value: object) -> str:
+    if isinstance(value, (list, tuple)):
+        return f"[{', '.join(map(_format_yaml, value))}]"
+    needs_quotes = isinstance(value, str) and (value in ("", "true", "false") or value.isdecimal())
+    return json.dumps(value) if needs_quotes else str(value)
+
+
+def list_lines(end: End) -> list[Line]:
+    """Return the field of one end below its parent, and after the fields that belong with it."""
+    *parents, field = [step for step in end.path if isinstance(step, str)]
+    parents = [one for one in parents if one not in OBVIOUS_STEPS and len(one) < MAX_PARENT_LENGTH]
+    lines, indent = [Line(f"{one}:") for one in parents[-1:]], "  " * bool(parents)
+    lines += [Line(f"{indent}{key}: {_format_yaml(one)}") for key, one in end.beside.items()]
+    if end.key_of is not None:
+        return [*lines, Line(indent, field, f": {_format_yaml(end.key_of)}")]
+    text = "(not set)" if end.value is None else _format_yaml(end.value)
+    if isinstance(end.path[-1], int):
+        return [*lines, Line(f"{indent}{field}: [", text, "]")]
+    return [*lines, Line(f"{indent}{field}: ", text, "  # default" * end.is_default)]
+
+
+def _wrap(line: Line, columns: int) -> list[Line]:
+    """Break a line that is too long, but never shorten it, because any letter may be the one."""
+    if len("".join(line)) <= columns:
+        return [line]
+    parts = [Line(one) for one in wrap_code(line.before.rstrip(), columns) if one.strip()]
+    if line.marked:
+        parts += [Line("  ", one) for one in wrap_code(line.marked, columns - 2)]
+    if line.after and len("".join(parts[-1]) + line.after) <= columns:
+        return [*parts[:-1], parts[-1]._replace(after=line.after)]
+    return parts + [Line(one) for one in wrap_code(line.after, columns) if one.strip()]
+
+
+class Layout:
+    """The two boxes of a link and its remedy, for a given width."""
+
+    def __init__(self, miss: Miss, mend: Mend | None, width: float) -> None:
+        self.miss, self.width = miss, width
+        self.mend = mend if mend and mend.commands else None
+        self.is_row = width >= MIN_ROW_WIDTH
+        self.size, self.pitch = (14, 20) if self.is_row else (12, 16)
+        self.box_width = (width - ROW_GAP) / 2 if self.is_row else width
+        columns = count_columns(self.box_width - 2 * PADDING, self.size)
+        self.lines = [
+            [part for line in list_lines(end) for part in _wrap(line, columns)]
+            for end in (miss.wanted, miss.found)
+        ]
+        heights = [TITLE_HEIGHT + self.pitch * len(one) + 6 for one in self.lines]
+        self.heights = [max(heights)] * 2 if self.is_row else heights
+        self.boxes_height = max(heights) if self.is_row else sum(heights) + SIGN_SIZE
+        self.height = self.boxes_height + (8 + BUTTON_HEIGHT) * bool(self.mend)
+
+    def draw(self, picture: Picture, area: Area) -> None:
+        x, y = area.x, area.y
+        if self.is_row:
+            y += min((area.h - self.height) / 2, PADDING)
+        second = (x + self.box_width + ROW_GAP, y)
+        if not self.is_row:
+            second = (x, y + self.heights[0] + SIGN_SIZE)
+        self._draw_end(picture, 0, x, y)
+        self._draw_end(picture, 1, *second)
+        self._draw_sign(picture, x, y)
+        if self.mend:
+            top = y + self.boxes_height + 8
+            self._draw_mend(picture, self.mend, Area(x, top, self.width, area.y + area.h - top))
+
+    def _draw_end(self, picture: Picture, index: int, x: float, y: float) -> None:
+        end = (self.miss.wanted, self.miss.found)[index]
+        w, h, size = self.box_width, self.heights[index], self.size
+        title = name_holder(end)
+        if end.obj is None or title.startswith(("pod ", "claim ", "volume ", "namespace ")):
+            title = title[0].upper() + title[1:]
+        body = draw_rect(0, 0, w, h, fill="soft", stroke="rule", width=1, radius=8)
+        body += draw_label(PADDING, 18, title, w - 2 * PADDING, size=size + 1, bold=True)
+        for row, (before, marked, after) in enumerate(self.lines[index]):
+            baseline = TITLE_HEIGHT + self.pitch * row + size
+            left = PADDING + measure_text(before, size, mono=True)
+            length = measure_text(marked, size, mono=True)
+            if marked:
+                top = baseline - size
+                body += draw_rect(left - 2, top, length + 4, size + 4, fill="dns", radius=3)
+            parts = (
+                (PADDING, before, "muted"),
+                (left, marked, "on-dns"),
+                (left + length, after, "muted"),
+            )
+            for start, text, ink in parts:
+                if text.strip():
+                    body += draw_text(start, baseline, text, size=size, fill=ink, mono=True)
+        item = {"kind": end.obj["kind"], "name": key_of(end.obj)} if end.obj else {}
+        key = f"link/{('wanted', 'found')[index]}"
+        picture.put(key, x, y, w, h, body, label=title, facts=_cite(end), **item)
+
+    def _draw_sign(self, picture: Picture, x: float, y: float) -> None:
+        w, h = (ROW_GAP, self.heights[0]) if self.is_row else (self.width, SIGN_SIZE)
+        body = draw_text(
+            w / 2, h / 2 + 7, "≠", size=20, fill="deep-alarm", anchor="middle", bold=True
+        )
+        if self.is_row:
+            for start in (0, w - 14):
+                body += draw_line(start, h / 2, start + 14, h / 2, stroke="deep-alarm")
+            picture.put("link/sign", x + self.box_width, y, w, h, body)
+        else:
+            picture.put("link/sign", x, y + self.heights[0], w, h, body)
+
+    def _draw_mend(self, picture: Picture, mend: Mend, area: Area) -> None:
+        """Say what the button does, beside it or below it. A still picture has no button."""
+        left = measure_text(mend.label, 13, True) + 40 if self.is_row else 0
+        top = 0 if self.is_row else BUTTON_HEIGHT + 2
+        note = "This is tried in a fork."
+        lines = wrap_text(f"{mend.text} {note}", area.w - left, 12)
+        if top + len(lines) * NOTE_PITCH > max(area.h, BUTTON_HEIGHT):
+            lines = [note] if top + NOTE_PITCH <= area.h else []
+        still = wrap_text(mend.text, area.w, 12)
+        if len(still) * NOTE_PITCH > max(area.h, BUTTON_HEIGHT):
+            still = [f"{mend.label}."]
+        first = 17 if self.is_row and not lines[1:] else top + 12
+        facts = (*_cite(self.miss.wanted), *_cite(self.miss.found))
+        body, still_body = _draw_note(left, first, lines), _draw_note(0, 12, still)
+        picture.put(
+            MEND, area.x, area.y, area.w, BUTTON_HEIGHT, body, still=still_body, facts=facts
+        )
+
+
+def _draw_note(x: float, baseline: float, lines: list[str]) -> str:
+    return "".join(
+        draw_text(x, baseline + NOTE_PITCH * row, line, size=12, fill="muted")
+        for row, line in enumerate(lines)
+    )
+
+
+def _cite(end: End) -> tuple[Fact, ...]:
+    # The value behind a key may be a Secret's, and that of a request is in no object.
+    is_stored = end.obj is not None and end.key_of is None and end.value is not None
+    own = cite_object(end.obj, *end.path) if end.obj and is_stored else constant(str(end.value))
+    return own, *(constant(str(one)) for one in end.beside.values())
+
+
+def draw_broken_link(picture: Picture, miss: Miss, mend: Mend | None) -> None:
+    """Put a link in the place of the pieces that the picture offers for it."""
+    replaced = {one.key for one in picture.pieces if re.fullmatch(picture.room, one.key)}
+    area = _find_area([one for one in picture.pieces if one.key in replaced and one.w])
+    area = _grow(area, picture, replaced) if area else None
+    layout = Layout(miss, mend, area.w) if area and area.w >= MIN_WIDTH else None
+    if area and layout and layout.height <= area.h:
+        replaced |= {one.key for one in picture.pieces if area.contains(one) and one.w <= area.w}
+        _remove(picture, replaced)
+        layout.draw(picture, area)
+        return
+    layout = Layout(miss, mend, picture.width)
+    area = Area(
+        0, picture.height + 8, picture.width, layout.height + 3 * NOTE_PITCH * (not layout.is_row)
+    )
+    layout.draw(picture, area)
+    picture.height = max(picture.height, area.y + area.h)
+
+
+def _find_area(pieces: list[Piece]) -> Area | None:
+    if not pieces:
+        return None
+    x, y = min(one.x for one in pieces), min(one.y for one in pieces)
+    right, bottom = max(one.x + one.w for one in pieces), max(one.y + one.h for one in pieces)
+    return Area(x, y, right - x, bottom - y)
+
+
+def _grow(area: Area, picture: Picture, replaced: set[str]) -> Area:
+    """Extend an area downward and then sideways, into the space that no other piece uses."""
+    others = [one for one in picture.pieces if one.w and one.h and one.key not in replaced]
+    frames = [one for one in others if one.w > area.w and one.h > area.h and _overlaps(one, area)]
+    others = [one for one in others if one not in frames and not area.contains(one)]
+    left, right, bottom = 0.0, picture.width, picture.height
+    for one in frames:
+        left, right = max(left, one.x + PADDING), min(right, one.x + one.w - PADDING)
+        bottom = min(bottom, one.y + one.h - PADDING)
+    below = [one for one in others if _overlaps(one, area._replace(h=bottom - area.y))]
+    area = area._replace(h=max(min([bottom, *(one.y - GAP for one in below)]) - area.y, area.h))
+    beside = [one for one in others if _overlaps(one, area._replace(x=left, w=right - left))]
+    left = max([left, *(one.x + one.w + PADDING for one in beside if one.x < area.x)])
+    right = min([right, *(one.x - PADDING for one in beside if one.x > area.x)])
+    left, right = min(left, area.x), max(right, area.x + area.w)
+    return area._replace(x=left, w=right - left)
+
+
+def _overlaps(piece: Piece, area: Area) -> bool:
+    is_level = piece.y < area.y + area.h and area.y < piece.y + piece.h
+    return is_level and piece.x < area.x + area.w and area.x < piece.x + piece.w
+
+
+def _remove(picture: Picture, keys: set[str]) -> None:
+    """Remove some pieces, along with their rows and with the arrows that lead to them."""
+    picture.pieces = [
+        one
+        for one in picture.pieces
+        if one.key not in keys and keys.isdisjoint((*(one.ends or ()), *(one.row or ())[:1]))
+    ]
+    picture.keys = {one.key for one in picture.pieces}

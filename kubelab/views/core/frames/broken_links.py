@@ -1,0 +1,94 @@
+"""Find the broken link that a view shows, and offer to try its remedy in a fork."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.chapters.chapter import ENDING, STATE, STEP, Chapter
+from kubelab.explain.endings.record import Ending
+from kubelab.explain.health.links.wording import is_told, write_sentence
+from kubelab.explain.past import find_object
+from kubelab.explain.story import get_story
+from kubelab.explain.traffic.own_requests import build_probes, identify_call
+from kubelab.explain.traffic.probes import send_probes
+from kubelab.views.core.controls.control import Control
+from kubelab.views.core.controls.rehearsal import rehearse
+from kubelab.views.core.drawing.broken_link import MEND, draw_broken_link, is_drawn
+from kubelab.views.core.drawing.picture import Picture
+from kubelab.views.core.stepping import moves, projection
+
+if TYPE_CHECKING:
+    from kubelab.views.core.view import View
+
+
+def find_link_ending(view: View) -> Ending | None:
+    """Return the story's ending, if a view has come to it and its own component shows the link."""
+    # The verdict of a question or a quiz has its own evidence.
+    if view.game or view.desk.experiment:
+        return None
+    has_opened = view.is_present and not view.position.is_stepping
+    if not (has_opened or moves.shows_outcome(view)):
+        return None
+    story = get_story(view.cluster, view.cursor.event)
+    last = next(reversed(story.list_chapters(view.cluster)), None)
+    if not (last and last.kind == ENDING and last.ending and last.ending.miss):
+        return None
+    return last.ending if _shows_failure(view, last, story.start) else None
+
+
+def _shows_failure(view: View, ending: Chapter, start: int) -> bool:
+    """Check that the failure lies in what a view shows, and not in some other component."""
+    cursor = view.cursor
+    if view.kind.component is None:
+        return True
+    if cursor.shows == STEP:
+        result = view.kind.words(view.frame).result
+        if cursor.focus >= start and result is not None and result.is_failure:
+            return True
+    account = projection.find_account(view, cursor._replace(chapter=ending, shows=STATE))
+    return bool(account and account.is_failure and account.events)
+
+
+def find_drawn_ending(view: View) -> Ending | None:
+    """Like `find_link_ending`, but a selection brings back the pieces that the link replaces."""
+    ending = None if view.desk.selection else find_link_ending(view)
+    return ending if ending and ending.miss and is_drawn(ending.miss) else None
+
+
+def describe_broken_link(view: View, headline: str) -> str:
+    """Return the sentence with both values, unless a view's own headline already has them."""
+    ending = find_link_ending(view)
+    miss = ending.miss if ending else None
+    return write_sentence(miss) if miss and not is_told(miss, headline) else ""
+
+
+def add_broken_link(view: View, picture: Picture) -> None:
+    if (ending := find_drawn_ending(view)) and ending.miss:
+        draw_broken_link(picture, ending.miss, ending.mend)
+
+
+def list_mend_controls(view: View) -> list[Control]:
+    ending = find_drawn_ending(view) if view.is_present and not view.is_preview else None
+    mend = ending.mend if ending else None
+    if not (ending and mend and mend.commands) or view.cluster.followed:
+        return []
+
+    def try_mend(shown: View, _: str) -> None:
+        fork = rehearse(shown.cluster, mend.commands).fork
+        if ending.change.is_failed_request:
+            _repeat_request(fork, ending.change.request)
+        shown.show_preview(fork, mend.commands).player.go_to_present()
+
+    hint = "\n".join(mend.commands)
+    return [
+        Control("mend", mend.label, apply=try_mend, hint=hint, style="primary", at=(MEND, 0, 0))
+    ]
+
+
+def _repeat_request(fork: ClusterLike, start: int) -> None:
+    """Send the request that has failed once more, if the pod that sent it is still there."""
+    call = fork.trace[start - 1]
+    pod = find_object(fork.moment(), "Pod", call.detail.get("pod") or "")
+    if pod and identify_call(call):
+        send_probes(fork, build_probes(pod, [call]))

@@ -399,7 +399,7 @@ def _iter_root_cause(problem: Problem, *, is_told: bool = True) -> Iterator[Sent
         label, *parts = root.detail.split(": ")
         yield Need.CAUSE, ": ".join([label, *parts[-MAX_ERROR_PARTS:]])
     elif root.setting and problem.last_symptom.subject.kind == "Pod":
-        symptom = problem.last_symptom.brief.partition(", so ")[0]
+        symptom = problem.last_symptom.gist or problem.last_symptom.brief
         yield Need.CAUSE, shorten_error(symptom, MAX_SYMPTOM_LENGTH)
 
 

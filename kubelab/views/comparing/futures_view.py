@@ -81,7 +81,7 @@ class _Advanced:
     """A copy that was run forward, and the original's last event and time when it was made."""
 
     copy: ClusterLike
-    version: tuple[Event, int] | None = None
+    version: tuple[Event | None, int] | None = None
 
 
 class Cell(TypedDict):

@@ -14,6 +14,7 @@ from kubelab.explain.chapters.chapter import STATE
 from kubelab.explain.cut import Cut
 from kubelab.explain.past import find_object, read_key_at
 from kubelab.explain.records.passages import read_passage
+from kubelab.explain.records.versions import Record
 from kubelab.sim.interface.plurals import format_count
 from kubelab.sim.records.passages import FieldPath, format_field
 from kubelab.views.core.cursor import Cursor
@@ -24,7 +25,6 @@ from kubelab.views.core.inspection.author_words import (
 )
 from kubelab.views.core.inspection.authors import (
     Authors,
-    Record,
     drop_managed_fields,
     read_value,
 )

@@ -8,7 +8,7 @@ from enum import IntEnum, auto
 from typing import cast
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.helpers.links.record import Miss
+from kubelab.api.helpers.links.record import Grade, Miss
 from kubelab.explain.captions import Caption
 from kubelab.explain.endings.comparison import is_system
 from kubelab.explain.endings.components import PODS_SPARED, find_etcd_state
@@ -237,7 +237,9 @@ def _add_miss(miss: Miss | None, title: str, sentences: list[Sentence]) -> list[
     if is_told(miss, f"{title} {_fit_sentences(causes, room)}"):
         return sentences
     at = int(bool(others) and others[0][0] <= Need.CAUSE)
-    return [*others[:at], (Need.MISS, text), *others[at:]]
+    # Unless it is likely to be a slip, it must not crowd out the cause.
+    need = Need.MISS if miss.grade is Grade.LIKELY else Need.SETTING
+    return [*others[:at], (need, text), *others[at:]]
 
 
 def _leave_room_for_origin(ending: Ending, error: str) -> str:

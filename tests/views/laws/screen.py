@@ -92,8 +92,13 @@ class Screen:
     def _is_current(self, message):
         """Check whether an item is the one that is shown, to which a click leads back."""
         kind, name = message.get("kind"), message.get("name")
-        for piece in self.pieces.values() if message["command"] == "select" else ():
-            if piece.get("kind") == kind and piece.get("name", name) != name:
+        pieces = [one for one in self.pieces.values() if kind and one.get("kind") == kind]
+        if any(
+            one.get("name") == name and one.get("event") == self.head["focus"] for one in pieces
+        ):
+            return True
+        for piece in pieces if message["command"] == "select" else ():
+            if piece.get("name", name) != name:
                 other = self.send(message | {"name": piece["name"]})._read()
                 return self.send(message)._read() != other
         return False
@@ -131,7 +136,8 @@ def _iter_items(screen):
         kind, name = piece.get("kind", ""), piece.get("name")
         # A passing piece is a traveling message, or a row that has to be scrolled into view.
         is_gone = piece.get("passing") and "row" not in piece
-        if not name or key in taken or is_gone:
+        # A `line` of a value has a name so that the keyboard can reach it for reading.
+        if not name or key in taken or is_gone or kind == "line":
             continue
         role = re.sub(r"[-\d]*(/.*)?$", "", name) if kind in ("component", "link") else ""
         sort = " ".join(filter(None, (kind, role, piece.get("state"))))

@@ -35,7 +35,7 @@ Content = dict[str, Any]
 MAX_TICK_SECONDS = 10
 NO_STORY = "There is nothing to skip. Change something to begin a story."
 # These call the view's method of the same name, which does not depend on the size of a step.
-METHODS = ("replay", "now", "pin", "rewind")
+METHODS = ("now", "pin", "rewind")
 # The other commands only look, so they leave the picture of a step that Python has taken.
 MOVES = (
     *("step", "back", "tick", "finish", "replay", "first", "mine", "jump", "zoom", "now"),
@@ -109,6 +109,13 @@ def _on_run(live: LiveView, content: Content) -> None:
 def _on_until(live: LiveView, content: Content) -> None:
     with _explaining_standstill(live.view, "That condition is already true."):
         live.view.until(str(content.get("text", "")).strip())
+
+
+def _on_replay(live: LiveView, content: Content) -> None:
+    # The page hides the button in the first chapter, but cannot tell a smaller step's place.
+    reason = "" if live.view.by == BY_CHAPTER else "This is the first step of the story."
+    with _explaining_standstill(live.view, reason):
+        live.view.replay()
 
 
 def _on_settle(live: LiveView, content: Content) -> None:
@@ -317,6 +324,7 @@ COMMANDS: dict[str, Callable[[LiveView, Content], object]] = {
     "run": _on_run,
     "until": _on_until,
     "settle": _on_settle,
+    "replay": _on_replay,
     "jump": _on_jump,
     "climb": _on_climb,
     "scrub": _on_scrub,

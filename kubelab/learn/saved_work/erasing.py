@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from contextlib import suppress
+from dataclasses import replace
 from itertools import product
 
 from kubelab.learn.packs.results.progress import get_progress_store
@@ -15,6 +16,10 @@ from kubelab.learn.tasks.disk import open_folder
 from kubelab.learn.tasks.folder import choose_folder_name, find_base
 from kubelab.learn.tasks.standing import has_unaided_pass
 from kubelab.sim.host.storage import TASKS_FOLDER
+
+# The fields of a progress entry that hold commands or files, and those that a pass has set.
+WORK_FIELDS = ("attempts", "discarded", "sides")
+PASS_FIELDS = ("passed", "score")
 
 
 def erase_attempts(id: str) -> Renderable:
@@ -38,12 +43,12 @@ def erase_attempts(id: str) -> Renderable:
     """
     store, others = get_progress_store(), unrestored.get_store()
     entry = store.entries.get(id, {}) if isinstance(id, str) else {}
-    if not (entry or any(work.item == id for work in others.list_all())):
+    has_attempts = any(entry.get(name) for name in WORK_FIELDS)
+    if not (has_attempts or any(work.item == id for work in others.list_all())):
         return Note(f"there is no recorded work on {id!r}", "use an ID from save_work's report")
     try:
         for seed in list_seeds(entry):
-            name = f"{TASKS_FOLDER}/{choose_folder_name(id, seed)}"
-            if os.path.isdir(find_base() / name):
+            if name := _find_folder(id, seed):
                 with open_folder(find_base(), name) as disk:
                     disk.erase_versions()
     except OSError as error:
@@ -54,6 +59,11 @@ def erase_attempts(id: str) -> Renderable:
     if store.error:
         return Note(store.error)
     return TextOutput(f"Erased your attempts at {id}. Run its cell to solve it again.")
+
+
+def _find_folder(item: str, seed: int) -> str | None:
+    name = f"{TASKS_FOLDER}/{choose_folder_name(item, seed)}"
+    return name if os.path.isdir(find_base() / name) else None
 
 
 def _build_blank_entry(item: str, entry: Entry) -> Entry:
@@ -72,5 +82,10 @@ def _build_blank_entry(item: str, entry: Entry) -> Entry:
             )
             # Exercises and incidents have no ancestry, and always start over.
             if latest.ancestry is not None or latest.solution_shown:
-                blanks[latest.key] = blank.succeed(latest, is_look=False).to_json()
-    return {"attempts": blanks} if blanks else {}
+                # Without a folder, the snapshot is the only copy of the task's present files.
+                files = {} if _find_folder(item, seed) else latest.folder
+                blank = replace(blank.succeed(latest, is_look=False), folder=files)
+                blanks[latest.key] = blank.to_json()
+    # Predictions and the counts of tries and hints hold no text of the student's.
+    kept = {name: value for name, value in entry.items() if name not in WORK_FIELDS + PASS_FIELDS}
+    return kept | {"attempts": blanks} if blanks else kept

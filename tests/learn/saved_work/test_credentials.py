@@ -335,6 +335,34 @@ def test_only_recorded_work_can_be_erased(id):
     assert "no recorded work" in learn.erase_attempts(id).plain()
 
 
+def test_erasing_keeps_predictions_hints_and_other_tasks():
+    write({"week/two.yaml": TASK})
+    other = learn.practice("week/two")
+    other.run_commands(f"echo a > notes.txt\necho b > notes.txt\n{CREATE}\ncheck")
+    Student("practice").type("cat prod.env")
+    store = progress.get_progress_store()
+    store.get_entry(ID).update(hints=2, key="a")
+    store.get_entry("01.1").update(key="b", right=False)
+    store.save()
+    before = json.loads(Path(progress.FILE).read_text())["entries"]
+    files = {one: one.read_bytes() for one in Path("my-tasks/week_two").rglob("*") if one.is_file()}
+    assert learn.erase_attempts(ID) and not learn.erase_attempts("01.1")
+    after = json.loads(Path(progress.FILE).read_text())["entries"]
+    assert after.pop(ID).items() >= {"hints": 2, "key": "a"}.items()
+    assert after == {name: entry for name, entry in before.items() if name != ID}
+    assert files == {path: path.read_bytes() for path in files}
+
+
+def test_erasing_keeps_the_files_that_only_the_progress_file_has(monkeypatch):
+    Student("practice").type("cat prod.env; echo mine > notes.txt")
+    # As on a computer to which only the progress file has been copied.
+    shutil.rmtree("my-tasks")
+    monkeypatch.setattr("kubelab.learn.tasks.practice_widget._SESSIONS", {})
+    assert learn.erase_attempts(ID)
+    assert "mine" in Student("practice").type("cat notes.txt")
+    assert not check_reports()
+
+
 def test_a_link_never_reads_the_folder():
     playground = Playground(Cluster(1))
     playground.on_reset("week/one")

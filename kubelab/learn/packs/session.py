@@ -172,6 +172,10 @@ class PracticeSession:
         self._has_announced_deadline = False
         # This is false during a replay, whose answers were counted when they were first given.
         self.saves_progress = True
+        # While this is true, the results of checks wait for `save_scores`.
+        self.defers_scores = False
+        # The item, the share and whether it has passed, for each of those.
+        self.unsaved_scores: list[tuple[str, float, bool]] = []
         # The tasks that the learner has opened, by position, so that they can return to them.
         self._stages: dict[int, Stage] = {}
         self.stage = self._begin()
@@ -328,13 +332,22 @@ class PracticeSession:
             entry.share, entry.missing, entry.missed_causes = share, missing, causes
         if not self.saves_progress:
             return
-        kept = get_progress_store().get_entry(self.item.id)
-        kept.update(
-            score=max(round(100 * share), kept.get("score", 0)), tries=kept.get("tries", 0) + 1
-        )
-        if share == 1 or (self.item.kind == INCIDENT and not missing):
-            kept["passed"] = True
-        get_progress_store().save()
+        has_passed = share == 1 or (self.item.kind == INCIDENT and not missing)
+        self.unsaved_scores.append((self.item.id, share, has_passed))
+        if not self.defers_scores:
+            self.save_scores()
+
+    def save_scores(self) -> None:
+        """Write the results of the latest checks to the progress file."""
+        while self.unsaved_scores:
+            item, share, has_passed = self.unsaved_scores.pop(0)
+            kept = get_progress_store().get_entry(item)
+            kept.update(
+                score=max(round(100 * share), kept.get("score", 0)), tries=kept.get("tries", 0) + 1
+            )
+            if has_passed:
+                kept["passed"] = True
+            get_progress_store().save()
 
     def hint(self) -> Renderable:
         """Show the first unmet goal, and its own hint or the item's next one."""

@@ -12,7 +12,7 @@ Each action is a JSON list:
     ["replies", JSON]         What commands such as `check` reply during the next input.
     [KIND, TEXT]              Give an input to the journal's terminal.
     [KIND, TEXT, MODE]        The same, with the rules of one of the modes in `journal.py`.
-    ["feed", TEXT, MODE, NS]  The same, but interrupt a watch after this many nanoseconds.
+    ["feed", TEXT, MODE, NS]  The same, but stop the line after this many nanoseconds.
     ["cut", COUNT]            Rewind into the last input, keeping this many of its messages.
 """
 

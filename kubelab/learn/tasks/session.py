@@ -106,6 +106,7 @@ class TaskSession(TaskCommands):
         self.journal.run_typed = self.run_typed
 
     def _forget_typed_check(self) -> None:
+        self.sitting.unsaved_scores.clear()
         if self._checked_state is not None:
             self.results, self._checked_state, self._is_pass_unaided = [], None, False
 
@@ -377,10 +378,12 @@ class TaskSession(TaskCommands):
         get_desk(self.journal.cluster).position.is_stepping = False
         saves_progress = self.sitting.saves_progress
         self.sitting.saves_progress = saves_progress and self._preview is None
+        # The line may still be interrupted, and a pass without its commands would go to review.
+        self.sitting.defers_scores = self.journal.is_in_input
         try:
             super().check()
         finally:
-            self.sitting.saves_progress = saves_progress
+            self.sitting.saves_progress, self.sitting.defers_scores = saves_progress, False
         if self.journal.is_in_input:
             self._checked_state = self._describe_state()
             self._is_pass_unaided |= self._all_checks_hold and not self._has_seen_solution()
@@ -509,6 +512,7 @@ class TaskSession(TaskCommands):
     def record(self, is_solved: bool) -> None:
         """Save the work so far, and whether it has just passed a check."""
         with SignalShield():
+            self.sitting.save_scores()
             self._record(is_solved)
 
     def _record(self, is_solved: bool) -> None:

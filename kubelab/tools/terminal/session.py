@@ -149,6 +149,7 @@ class TerminalSession:
         self.last_hints: list[str] = []
         # The size of the cluster's trace and the elapsed time when the session was last used.
         self._last_seen = (len(cluster.trace), 0)
+        self._submitted_ns = 0
         self.inputs: list[tuple[int, str, str | None]] = []
         self._initial_state = describe_state(self._computer)
 
@@ -288,6 +289,12 @@ class TerminalSession:
         """Press Ctrl-C."""
         self._handle_input("interrupt", "")
 
+    def measure_running_line(self) -> tuple[int, int] | None:
+        """Return for how many nanoseconds a line has run, and how many lines wait behind it."""
+        if self._is_reading():
+            return None
+        return self.elapsed_ns - self._submitted_ns, len(self._typed)
+
     def end_input(self) -> None:
         """Press Ctrl-D."""
         self._handle_input("end", "")
@@ -391,6 +398,7 @@ class TerminalSession:
         computer, shell = self._computer, self._computer.shell
         self._finish_command()
         self._echo(line)
+        self._submitted_ns = self.elapsed_ns
         self.last_error, self.last_hints = "", []
         computer.last_attempt = None
         if not shell.paused:
@@ -842,6 +850,10 @@ class TerminalSession:
         """Advance until the terminal wants another line, interrupting a command at its limit."""
         computer = self._computer
         started_ns, last_wake = self.elapsed_ns, computer.wake_count + MAX_WAITS
+        # Only a replay knows in advance when its line will be interrupted.
+        budget = computer.cluster.history.wait_budget
+        ends_ns = (budget.ends_ns if budget else None) or 0
+        has_recorded_end = computer.now < ends_ns
 
         def run_for(
             seconds: float, is_done: Callable[[], bool], may_end_early: Callable[[], bool] = bool
@@ -857,12 +869,15 @@ class TerminalSession:
         def must_stop() -> bool:
             return needs_user() or computer.wake_count > last_wake
 
-        def may_never_end() -> bool:
-            return computer.remote is not None or self.is_watching
+        def may_be_cut() -> bool:
+            return has_recorded_end or computer.remote is not None or self.is_watching
 
-        run_for(min(timeout, FOLLOW_SECONDS), must_stop, may_never_end)
-        run_for(timeout, lambda: must_stop() or self._is_following(), may_never_end)
+        run_for(min(timeout, FOLLOW_SECONDS), must_stop, may_be_cut)
+        run_for(timeout, lambda: must_stop() or self._is_following(), may_be_cut)
         if needs_user():
+            return
+        if has_recorded_end and computer.now >= ends_ns and not self.is_watching:
+            # The user has pressed Ctrl-C here, which is the record's next input.
             return
         elapsed_ns = self.elapsed_ns - started_ns
         seconds = round(elapsed_ns / SECOND) or round(elapsed_ns / SECOND, 1)

@@ -87,6 +87,9 @@ class TerminalView:
                     self.session.receive_files(copies)
                     journal.observe(FILES, json.dumps(copies), start)
                     start = journal.mark()
+                is_interrupt = message.get("type") == "interrupt"
+                if is_interrupt and (running := self.session.measure_running_line()):
+                    journal.observe_interrupt(*running)
                 was_busy = not self.session.is_idle
                 reply.update(self._apply(message))
                 _record(journal, message, start, has_ended=was_busy and self.session.is_idle)

@@ -171,3 +171,39 @@ def test_an_interrupted_line_is_undone(open_task, way):
     if open_task is learn.practice and way != "terminal view":
         assert task.session.journal.transcript.endswith(f"sleep 600\n{ROLLED_BACK}")
     assert not check_agreement(task, open_task)
+
+
+@pytest.mark.parametrize("open_task", [learn.practice, learn.challenge])
+def test_an_interrupted_line_leaves_no_pass(open_task):
+    task = open_task(ID)
+    type_line(task, SCALE.format(4))
+    with pressing_stop(TaskSession, "check", 0, is_after=True):
+        type_line(task, f"{SOLVE}; check; skip 50m")
+    assert not progress.get_progress_store().get_entry(ID).get("passed")
+    assert not check_agreement(task, open_task)
+    type_line(task, f"{SOLVE}; check")
+    assert progress.get_progress_store().get_entry(ID)["passed"]
+
+
+@pytest.mark.parametrize("open_task", [learn.practice, learn.challenge])
+@pytest.mark.parametrize(
+    ("lines", "is_solved"),
+    [
+        ([f"{SOLVE}; sleep 60; {SCALE.format(3)}"], True),
+        ([f"sleep 60; {SOLVE}"], False),
+        ([f"{SOLVE}\nsleep 60\n{SCALE.format(3)}"], True),
+        ([f"{SOLVE}; kubectl get pods -w\n{SCALE.format(3)}"], True),
+        (["sleep 3", f"{SOLVE}; sleep 4; {SCALE.format(3)}", SCALE.format(1)], True),
+        ([f"while true; do {SOLVE}; sleep 9; {SCALE.format(3)}; sleep 900; done"], True),
+    ],
+)
+def test_ctrl_c_in_a_terminal_view_is_replayed_where_it_was_pressed(open_task, lines, is_solved):
+    task = open_task(ID)
+    type_line(task, SCALE.format(4))
+    terminal = views.terminal(task.cluster)
+    for line in lines:
+        terminal.handle({"type": "line", "text": line})
+    for message in [*[{"type": "tick", "seconds": 1}] * 5, {"type": "interrupt"}]:
+        terminal.handle(message)
+    assert "^C" in terminal.screen
+    assert check_agreement(task, open_task) == is_solved

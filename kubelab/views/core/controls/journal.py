@@ -110,7 +110,7 @@ class Entry(NamedTuple):
     terminal: TerminalLike | None = None
     sent: tuple[ExternalInput, ...] = ()
     is_cut: bool = False
-    # The time after which a watch was interrupted, if a busy cluster made that earlier than usual.
+    # The time after which the user interrupted the line, or a busy cluster ended its watch early.
     watch_ns: int | None = None
     # The output and the exit status of each of a task's own commands, such as `check`.
     replies: tuple[tuple[str, int], ...] = ()
@@ -463,6 +463,27 @@ class Journal:
     def observe(self, kind: str, text: str | None, start: Mark) -> None:
         """Record an input that a terminal widget has applied since `start`."""
         self.observed.append(self._record_early_end(Entry(kind, text, start, self.mark(), False)))
+
+    def observe_interrupt(self, ns: int, waiting: int) -> None:
+        """Record that Ctrl-C stops a widget's line after `ns`, and drops the `waiting` ones.
+
+        A replay waits for each line, so it would otherwise run them all to their end.
+        """
+        for index, entry in reversed(list(enumerate(self.observed))):
+            if entry.kind != "feed" or entry.mode:
+                continue
+            lines = (entry.text or "").removesuffix("\n").split("\n")
+            if waiting >= len(lines):
+                waiting -= len(lines)
+                del self.observed[index]
+                continue
+            *earlier, last = lines[: len(lines) - waiting]
+            # The line may have been stopped before any time had passed.
+            stopped = entry._replace(text=last, watch_ns=max(ns, 1))
+            self.observed[index] = stopped._replace(start=entry.end) if earlier else stopped
+            if earlier:
+                self.observed.insert(index, entry._replace(text="\n".join([*earlier, ""])))
+            return
 
     def _press(self, session: TerminalLike, kind: str, text: str | None) -> tuple[str, int]:
         if kind == "feed":

@@ -39,6 +39,10 @@ MAKE_THROWAWAY = (
 )
 
 
+class RefusedKeyError(ValueError):
+    """A line needs a key that its task must not record. The message is for the user."""
+
+
 def has_key_name(name: str) -> bool:
     """Check whether a file has a name that only keys and password stores have."""
     return KEY_NAME.fullmatch(PurePosixPath(name).name) is not None

@@ -6,11 +6,12 @@ import json
 from contextlib import suppress
 from dataclasses import replace
 
+from kubelab.api.credentials.private_files import is_key_data
 from kubelab.learn.packs.results import ancestry
 from kubelab.learn.packs.results.rendering import Renderable
 from kubelab.learn.tasks import actions, attempts, own_states, practice_widget, releases, unrestored
 from kubelab.learn.tasks.attempts import Attempt
-from kubelab.views.core.controls.journal import Journal
+from kubelab.views.core.controls.journal import FILES, Journal
 
 
 def find_journal(answer: object) -> Journal | None:
@@ -34,7 +35,7 @@ def save_view_work(
         attempt = previous = Attempt(id, seed, claims_solved=True, in_workbench=True)
         with suppress(ValueError):
             previous = attempts.load(id, seed, in_workbench=True)
-        commands = [json.dumps(one) for one in actions.list_actions(journal)]
+        commands = [json.dumps(_omit_keys(one)) for one in actions.list_actions(journal)]
         is_partial = actions.has_cell_changes(journal, since)
         attempt = replace(attempt, changes=sum(not actions.is_pause(one) for one in commands))
         # Such work has no ancestry, but the grader must recognize a pass of its own account.
@@ -43,3 +44,18 @@ def save_view_work(
         attempts.save(attempt.with_commands(commands, is_partial=is_partial), previous)
         unrestored.note_action(id)
     return attempts.attach_record(result, id)
+
+
+def _omit_keys(action: actions.Action) -> actions.Action:
+    """Leave private keys out of the files that an action copies from the notebook's folder.
+
+    Unlike a task, a view cannot refuse them, because any cluster may later become an answer. If the
+    pass has depended on a key, its replay fails, and the teacher is asked for a review.
+    """
+    if action[0] != FILES:
+        return action
+    copies = {
+        name: None if text and is_key_data(name, text.encode("utf-8", "replace")) else text
+        for name, text in json.loads(str(action[1])).items()
+    }
+    return [FILES, json.dumps(copies), *action[2:]]

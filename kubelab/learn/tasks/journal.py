@@ -9,9 +9,9 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Callable, Sequence
-from contextlib import suppress
 from functools import partial
 
+from kubelab.api.credentials.private_files import RefusedKeyError
 from kubelab.learn.packs.items import QUESTION
 from kubelab.learn.packs.playing import folders
 from kubelab.learn.packs.playing.runner import MAX_EVENTS
@@ -213,10 +213,16 @@ class TaskJournal(FolderJournal):
             self.transcript += UNANSWERED
 
     def _perform_with_files(self, kind: str, text: str | None) -> None:
-        # The input reports a line that is too long, and the command a file that did not fit.
-        with suppress(ValueError):
+        try:
             if kind == "feed" and (copies := self.read_named_files(self.terminal, text or "")):
                 self.perform(FILES, json.dumps(copies), PRACTICE)
+        except RefusedKeyError as error:
+            self.terminal.report_refusal(text or "", str(error))
+            self.transcript += self.terminal.poll().output
+            return
+        except ValueError:
+            # The input reports a line that is too long, and the command a file that did not fit.
+            pass
         self._perform_within_budget(kind, text, PRACTICE)
 
     def perform(self, kind: str, text: str | None, mode: str = "") -> tuple[str, int]:

@@ -16,7 +16,8 @@ ones. `LoanReader` reads those, and `lend_files` provides them for one command.
 - `docker build` and `minikube image build`: The folder is copied, without hidden files, notebooks,
   saved work and what `.dockerignore` excludes.
 - Keys, kubeconfigs and files such as `passwords.csv`: `.` and `*` leave them out, until a command
-  names them. In a task, a private key or a kubeconfig with a login is refused even then.
+  names them. In a task, a line that names a private key or a kubeconfig with a login, or a folder
+  with one, is refused.
 - A hidden path, or one that leads outside the folder, even through a link: It is refused.
 - More than 1 MB or 2,000 files for one command: The file or folder is refused as a whole.
 - `>`, `sed -i`, `rm` and the editor: They change only the copy. If you then change the real file,
@@ -77,7 +78,7 @@ class RefusedPathError(Exception):
 class FolderReader:
     """Works out the `copies` that the commands of one input need, and in a cell their `loans`.
 
-    A task `refuses_keys`, because its copies become part of a hand-in.
+    A task `refuses_keys` with a RefusedKeyError, because its copies become part of a hand-in.
     """
 
     max_bytes = MAX_BYTES
@@ -155,10 +156,7 @@ class FolderReader:
             if reason == TOO_LARGE:
                 reason = reason.format((lender or self).max_bytes // 10**6)
             remark = f"{word} was not copied, because {_get_name(subject)} {reason}."
-            if reason == KEY:
-                remark += f" {private_files.MAKE_THROWAWAY}"
-            elif use == uses.CONTEXT:
-                remark += f" {BUILD_ADVICE}"
+            remark += f" {BUILD_ADVICE}" if use == uses.CONTEXT else ""
             # The command must not quietly use an earlier version.
             if self._remove_copies(path) or not is_error:
                 self._remarks.notices.append(remark)
@@ -265,8 +263,11 @@ class FolderReader:
         for key in keys:
             # The terminal's own file of that name, such as a throwaway key, takes its place.
             if key not in private and not self._has_own_file(key):
-                self._sizes = sizes
-                raise RefusedPathError(key, KEY)
+                # Without the key, a command that reads a whole folder would still succeed.
+                raise private_files.RefusedKeyError(
+                    f"Nothing was run, because {_get_name(key)} {KEY}. "
+                    + private_files.MAKE_THROWAWAY
+                )
         omitted = {*private, *keys}
         return {name: text for name, text in texts.items() if name not in omitted}
 

@@ -677,6 +677,11 @@ class TerminalSession:
         """
         return self._read_folder(text, in_cell=False, refuses_keys=refuses_keys)[0]
 
+    def report_refusal(self, text: str, reason: str) -> None:
+        """Show lines as if they had been typed, and why they do not run."""
+        self._echo(text)
+        self._report(reason)
+
     def advise_on_real_files(self, text: str) -> None:
         """Prepare hints for a `%%terminal` cell whose commands name files beside the notebook."""
         commands = [

@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.credentials.private_files import RefusedKeyError
 from kubelab.sim.host import reruns
 from kubelab.sim.interface import arguments
 from kubelab.views.core.controls.journal import (
@@ -101,6 +102,8 @@ class TerminalView:
                 apply()
         except KeyboardInterrupt:
             problem = "kubelab: the command was interrupted\n"
+        except RefusedKeyError as error:
+            self.session.report_refusal(str(message["text"]), str(error))
         except (ValueError, TypeError, LookupError, OSError) as error:
             problem = f"kubelab: {error}\n"
         update = self.session.poll()

@@ -19,6 +19,7 @@ from kubelab.learn.playground.session import Playground
 from kubelab.learn.tasks import file_tabs
 from kubelab.learn.tasks.disk import DiskFolder
 from kubelab.learn.workspace import student
+from kubelab.views.core.controls.control import Refused
 from kubelab.views.core.controls.journal import Journal, get_journal
 from tests.learn.tasks.classroom import format_notebook, grade, open_buttons
 from tests.support.page import Page
@@ -121,7 +122,10 @@ class Student:
                 self.task.on_command({"do": "terminal", "type": "quit"})
             return self.task.session.journal.transcript
         journal = get_journal(self.cluster)
-        journal.type("feed", line, in_notebook=True)
+        try:
+            journal.type("feed", line, in_notebook=True)
+        except Refused as error:
+            return str(error)
         if journal.editor:
             journal.type("close_editor", None)
         return journal.screen
@@ -186,17 +190,48 @@ def test_no_command_reads_a_key(host):
     write({"id_rsa": KEY_MARK, "admin.conf": KUBECONFIG.format(KEY_MARK)})
     Path("by-name.txt").symlink_to("id_rsa")
     lines = [fill(line, "privkey.pem") for line in LINES]
-    for line in [*lines, "cat innocent.txt by-name.txt id_rsa admin.conf", CREATE]:
+    lines += [f"cat {name}" for name in ("innocent.txt", "by-name.txt", "id_rsa", "admin.conf")]
+    for line in lines:
         screen = ada.type(line)
         assert not has_mark(screen.encode(), KEY_MARK), line
-    assert "privkey.pem was not copied, because it holds a private key" in screen
+    assert "Nothing was run, because admin.conf holds a private key" in screen
     assert "openssl req" in screen
+    ada.type(CREATE)
     for link in ("innocent.txt", "by-name.txt"):
         Path(link).unlink()
     ada.task.check()
     ada.save_notebook()
     check_reports()
     assert not has_mark(Path(progress.FILE).read_bytes(), KEY_MARK)
+
+
+@pytest.mark.parametrize("host", HOSTS)
+def test_a_command_does_not_go_on_without_a_folders_key(host):
+    ada = Student(host)
+    ada.type("cat privkeypem/Dockerfile")
+    screen = ada.type(f"{CREATE} --from-file=privkeypem/")
+    assert "Nothing was run, because privkeypem/privkey.pem holds a private key" in screen
+    assert not ada.cluster.list("Secret", "default")
+    ada.type(f"{OPENSSL.format('privkeypem/privkey.pem')} && {CREATE} --from-file=privkeypem/")
+    ada.type("")
+    assert "privkey.pem" in ada.cluster.get("Secret", "s")["data"]
+
+
+def test_the_workbench_shows_a_refusal():
+    page = Page(Student("challenge").cluster.show())
+    reply = page.ask("type", kind="feed", text="cat privkey.pem")
+    assert "Nothing was run, because privkey.pem" in json.dumps(reply)
+
+
+def test_a_key_that_an_incidents_view_has_read_is_not_recorded():
+    incident = learn.incident(1)
+    journal = get_journal(incident.cluster)
+    repair = "kubectl set selector service quote-sdk app=quote-sdk"
+    for line in ["cat privkey.pem prod.env", repair]:
+        journal.type("feed", line, in_notebook=True)
+    assert KEY_MARK in journal.screen and learn.check("incident 1", incident.cluster)
+    assert check_reports()
+    assert grade(load_assignment("incident 1").items[0], Path("../work.zip").read_bytes()) == 0.8
 
 
 @pytest.mark.parametrize("line", mark_others(LINES, "sweep", keep=9))

@@ -27,6 +27,7 @@ from weakref import ref
 from kubelab.api import etcdctl_lines
 from kubelab.api.client import verbs
 from kubelab.api.clusterlike import ClusterLike, TerminalLike
+from kubelab.api.credentials.private_files import RefusedKeyError
 from kubelab.explain.chapters.chapter import Chapter
 from kubelab.explain.records.actions import has_actions, has_changes
 from kubelab.sim.kernel import Event
@@ -394,7 +395,11 @@ class Journal:
         """Finish a task's own commands in the last line, which may move the view."""
 
     def _copy_named_files(self, session: TerminalLike, line: str | None) -> None:
-        if line is not None and (copies := self.read_named_files(session, line)):
+        try:
+            copies = {} if line is None else self.read_named_files(session, line)
+        except RefusedKeyError as error:
+            raise Refused(str(error)) from None
+        if copies:
             self.perform(FILES, json.dumps(copies))
 
     def read_named_files(self, session: TerminalLike, line: str) -> Mapping[str, str | None]:

@@ -50,7 +50,7 @@ PHONE_SLOTS = {
     "send": (0.56, 0.42, 0),
 }
 # The pieces that have no part in a broken link, and give way to it.
-ROOM = "ndots|queries|response|backends|(query|node|pod|gate|rule-table)/.*"
+ROOM = "ndots|queries|response|backends|(trail/(.*/)?)?(query|node|pod|gate|rule-table)/.*"
 
 
 class Route(NamedTuple):

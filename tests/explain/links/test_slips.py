@@ -58,7 +58,9 @@ def test_a_slip_is_shown_and_mended(name):
             assert {"link/wanted", "link/found"} <= state["picture"].keys
     if ending.mend and ending.mend.commands:
         volumes = [one["metadata"]["name"] for one in c.list("PersistentVolume")]
-        fork = view.use("mend").inner.cluster
+        tried = view.use("mend").inner
+        assert "link/sign" not in tried.state()["picture"].keys
+        fork = tried.cluster
         assert slips.find_failure(c.fork(), slip.app), "the user's own cluster stays as it is"
         fork.run(30)
         assert not slips.find_failure(fork, slip.app), ending.mend.text

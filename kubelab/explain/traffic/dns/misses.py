@@ -10,6 +10,7 @@ from kubelab.explain.health.links.walk import find_miss
 from kubelab.explain.traffic.dns.cause import Cause, Decider
 from kubelab.explain.traffic.dns.meaning import read_meaning
 from kubelab.explain.traffic.dns.record import LookupRecord
+from kubelab.network.podclient import OUTSIDE
 
 DEFAULT_PORTS = {"http": 80, "https": 443}
 
@@ -23,6 +24,8 @@ def find_lookup_miss(record: LookupRecord, cause: Cause) -> Miss | None:
         return find_miss(problems, cause.problem)
     if cause.decider in (Decider.SERVICE, Decider.NO_READY_ENDPOINT) and "service" in source:
         return requests.find_record_miss(problems, source["service"], source.get("hostname", ""))
+    if cause.decider in (Decider.NAME_SERVER, Decider.OUTSIDE) and _is_outside(record):
+        return requests.find_host_miss(problems, record.name.lower())
     if cause.decider not in (Decider.NO_SERVICE, Decider.OTHER_NAMESPACE, Decider.OUTSIDE):
         return None
     meaning = read_meaning(record)
@@ -31,10 +34,14 @@ def find_lookup_miss(record: LookupRecord, cause: Cause) -> Miss | None:
         if miss := requests.find_namespace_miss(problems, namespace, name):
             return miss
     if not meaning.is_internal:
-        # The host of an Ingress resolves only outside the cluster.
-        return None if record.namespace else requests.find_host_miss(problems, record.name.lower())
+        return None
     namespace = meaning.named or next(iter(meaning.searched), record.namespace)
     return requests.find_lookup_miss(problems, namespace, meaning.label, _find_port(record))
+
+
+def _is_outside(record: LookupRecord) -> bool:
+    """Check for a client outside the cluster, where alone the host of an Ingress resolves."""
+    return record.start.target.endswith(f"/{OUTSIDE}")
 
 
 def _find_port(record: LookupRecord) -> int:

@@ -1,13 +1,14 @@
 """Draw a broken link: the two pieces of YAML, with the difference marked.
 
 Each view names the pieces that have no part in such a failure (`Picture.room`), and the link takes
-their place. If they leave too little room, as on a phone, it goes below the picture instead.
+their place. If they leave too little room, as on a phone, it goes above the picture instead.
 """
 
 from __future__ import annotations
 
 import json
 import re
+from dataclasses import replace
 from typing import NamedTuple
 
 from kubelab.api.helpers.links.record import End, Grade, Link, Miss
@@ -17,10 +18,19 @@ from kubelab.explain.health.links.wording import name_holder
 from kubelab.views.core.drawing.diagram import draw_label
 from kubelab.views.core.drawing.evidence import Fact, cite_object, constant
 from kubelab.views.core.drawing.fonts import count_columns, measure_text, wrap_code, wrap_text
-from kubelab.views.core.drawing.picture import Picture, Piece, draw_line, draw_rect, draw_text
+from kubelab.views.core.drawing.picture import (
+    Picture,
+    Piece,
+    draw_line,
+    draw_rect,
+    draw_text,
+    shift_path,
+)
 
 # The piece on which the button of the remedy sits.
 MEND = "link/mend"
+# A picture's own advice, which would only repeat the remedy.
+ADVICE = "fix"
 PADDING, TITLE_HEIGHT, SIGN_SIZE, BUTTON_HEIGHT, NOTE_PITCH = 10, 24, 22, 26, 16
 # From this width on, the two ends stand side by side.
 MIN_ROW_WIDTH, MIN_WIDTH, ROW_GAP, GAP = 500, 180, 56, 4
@@ -196,6 +206,8 @@ def _cite(end: End) -> tuple[Fact, ...]:
 def draw_broken_link(picture: Picture, miss: Miss, mend: Mend | None) -> None:
     """Put a link in the place of the pieces that the picture offers for it."""
     replaced = {one.key for one in picture.pieces if re.fullmatch(picture.room, one.key)}
+    if mend and mend.commands:
+        _remove(picture, {ADVICE})
     area = _find_area([one for one in picture.pieces if one.key in replaced and one.w])
     area = _grow(area, picture, replaced) if area else None
     layout = Layout(miss, mend, area.w) if area and area.w >= MIN_WIDTH else None
@@ -205,11 +217,14 @@ def draw_broken_link(picture: Picture, miss: Miss, mend: Mend | None) -> None:
         layout.draw(picture, area)
         return
     layout = Layout(miss, mend, picture.width)
-    area = Area(
-        0, picture.height + 8, picture.width, layout.height + 3 * NOTE_PITCH * (not layout.is_row)
-    )
+    has_note_below = layout.mend is not None and not layout.is_row
+    area = Area(0, 0, picture.width, layout.height + (2 * NOTE_PITCH + GAP) * has_note_below)
+    shift = area.h + PADDING
+    picture.pieces = [
+        replace(one, y=one.y + shift, way=shift_path(one.way, shift)) for one in picture.pieces
+    ]
+    picture.height += shift
     layout.draw(picture, area)
-    picture.height = max(picture.height, area.y + area.h)
 
 
 def _find_area(pieces: list[Piece]) -> Area | None:
@@ -244,7 +259,8 @@ def _overlaps(piece: Piece, area: Area) -> bool:
 
 
 def _remove(picture: Picture, keys: set[str]) -> None:
-    """Remove some pieces, along with their rows and with the arrows that lead to them."""
+    """Remove some pieces, along with their scrolling lists and the arrows that lead to them."""
+    keys = keys | {one.row[0] for one in picture.pieces if one.row and one.key in keys}
     picture.pieces = [
         one
         for one in picture.pieces

@@ -12,7 +12,8 @@ from kubelab.explain.past import find_object
 from kubelab.explain.story import get_story
 from kubelab.explain.traffic.own_requests import build_probes, identify_call
 from kubelab.explain.traffic.probes import send_probes
-from kubelab.views.core.controls.control import Control
+from kubelab.views.core.controls.control import Control, join_command
+from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.controls.rehearsal import rehearse
 from kubelab.views.core.drawing.broken_link import MEND, draw_broken_link, is_drawn
 from kubelab.views.core.drawing.picture import Picture
@@ -78,7 +79,9 @@ def list_mend_controls(view: View) -> list[Control]:
         fork = rehearse(shown.cluster, mend.commands).fork
         if ending.change.is_failed_request:
             _repeat_request(fork, ending.change.request)
-        shown.show_preview(fork, mend.commands).player.go_to_present()
+        twin = shown.open_twin(fork)
+        twin.player.go_to_present()
+        shown.show_inside(twin)
 
     hint = "\n".join(mend.commands)
     return [
@@ -87,8 +90,12 @@ def list_mend_controls(view: View) -> list[Control]:
 
 
 def _repeat_request(fork: ClusterLike, start: int) -> None:
-    """Send the request that has failed once more, if the pod that sent it is still there."""
+    """Send the request that has failed once more, unless the pod that sent it is gone."""
     call = fork.trace[start - 1]
     pod = find_object(fork.moment(), "Pod", call.detail.get("pod") or "")
     if pod and identify_call(call):
         send_probes(fork, build_probes(pod, [call]))
+    elif call.verb == "curl" and not call.detail.get("pod"):
+        # Only the terminal resolves the host of an Ingress.
+        command = join_command("curl", "-k", call.detail["url"])
+        get_journal(fork).run([command], keeps_failure=True)

@@ -13,7 +13,7 @@ edits:
 - [word, Deployment, spec.template.spec.tolerations.0.effect, NoExecute, NoSchedule]
 trials:
 - [kubectl exec client -- curl -sS -m 3 http://counter:6060/, hello]
-- ["curl -sS -m 3 -H 'Host: crumb.example.com' http://localhost/bread", hello]
+- ["curl -sS -m 3 http://crumb.example.com/bread", hello]
 ---
 {apiVersion: v1, kind: ServiceAccount, metadata: {name: baker}}
 ---

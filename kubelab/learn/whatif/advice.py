@@ -30,7 +30,7 @@ class Move(NamedTuple):
 
 def list_moves(journal: Journal, event: int) -> list[Move]:
     """Return what the learner has done since an event."""
-    actions, moves = get_action_log(journal.cluster).actions, list[Move]()
+    requests, moves = get_action_log(journal.cluster).requests, list[Move]()
     firsts = {action.first for action in journal.done}
     for index, entry in enumerate(journal.entries):
         if entry.kind not in ("feed", "run") or entry.start.events < event:
@@ -39,8 +39,9 @@ def list_moves(journal: Journal, event: int) -> list[Move]:
         # A long wait is recorded like a control, even if it was typed.
         is_wait = text.startswith("skip ") and index in firsts
         is_change = journal.has_changes(entry.start.inputs, entry.end.inputs)
-        has_story = any(entry.start.events < one <= entry.end.events for one in actions)
-        is_shown = is_change or has_story or is_wait or entry.has_waited
+        # A refused command does not count, because the evidence is still true after it.
+        has_request = any(entry.start.events < one <= entry.end.events for one in requests)
+        is_shown = is_change or has_request or is_wait or entry.has_waited
         if entry.kind == "run" and index not in firsts and moves and not moves[-1].command:
             # One control can run several commands.
             earlier = moves.pop()

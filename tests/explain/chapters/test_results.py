@@ -91,7 +91,8 @@ def test_a_pod_that_a_client_bound_was_waiting_for_its_own_scheduler(tmp_path):
     c.kubectl(f"create -f {path.as_posix()}")
     c.run(5)
     assert views.scheduler(c, "web").told.endswith(
-        "A client bound this pod to node-2: the pod was waiting for its own scheduler, mine."
+        "A client bound this pod to node-2. "
+        "The pod was waiting for its own scheduler, mine. This was 65 s ago."
     )
     c.kubectl("delete pod web")
     c.settle()

@@ -237,10 +237,12 @@ def _describe_credentials(contents: Contents) -> list[str]:
     if not names:
         return []
     advice = "To take a real one out, move it out of this folder and its subfolders."
-    if items := [item for items in contents.credentials.values() for item in items]:
+    if items := {item for items in contents.credentials.values() for item in items}:
+        # A ready-made call for one of several tasks could erase the pass of the wrong one.
+        argument = json.dumps(items.pop()) if len(items) == 1 else '"THAT TASK"'
         advice += (
             " Then clear the task's output, save the notebook, shut down any other kernel, run "
-            f"learn.erase_attempts({json.dumps(items[0])}), and solve it again with made-up values."
+            f"learn.erase_attempts({argument}), and solve it again with made-up values."
         )
     return [f"Included (may hold credentials): {join_names(names, len(names))}.", advice]
 

@@ -370,6 +370,13 @@ def test_only_recorded_work_can_be_erased(id):
     assert "no recorded work" in learn.erase_attempts(id).plain()
 
 
+def test_a_report_does_not_choose_which_task_to_erase():
+    write({"week/two.yaml": TASK})
+    for task in (ID, "week/two"):
+        learn.practice(task).run_commands("cat prod.env")
+    assert 'learn.erase_attempts("THAT TASK")' in learn.save_work("../work.zip").plain()
+
+
 def test_erasing_keeps_predictions_hints_and_other_tasks():
     write({"week/two.yaml": TASK})
     other = learn.practice("week/two")

@@ -181,7 +181,7 @@ def _check_document(
     else:
         mistakes = _explain_refusal(root, messages) if messages else []
         # If the object is also invalid, the change may be a typo, and deleting it would not help.
-        if name and not replaces and all(map(refusals.IMMUTABLE.search, messages)):
+        if name and messages and not replaces and all(map(refusals.IMMUTABLE.search, messages)):
             namespace = root.get_text("metadata", "namespace")
             paths = _find_immutable_fields(fork, text, messages)
             advice, command = refusals.advise_on_immutable(kind, name, namespace, paths)

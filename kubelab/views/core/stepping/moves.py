@@ -11,6 +11,7 @@ step. Replay returns to an earlier action if the user has passed its chapters by
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.explain.chapters.chapter import CHANGE, ENDING, REPEAT, STATE, STEP, WAIT, Chapter
@@ -34,6 +35,7 @@ from kubelab.views.core.stepping.results import (
     halt,
     stay_at_end,
 )
+from kubelab.views.core.stepping.steppers import show_chapter
 from kubelab.views.core.stepping.tour import is_exercise
 
 if TYPE_CHECKING:
@@ -57,8 +59,14 @@ def list_steps(view: View) -> Steps:
     if story and story.waves:
         # The picture may have a decision or a lookup, but that belongs to an earlier story.
         chapters = projection.retell(view, story)
-        return Steps(chapters, lambda index: by_story.arrive(view, story, index))
+        return Steps(chapters, partial(_arrive_as_bystander, view, story))
     return Steps(player.stepper.locate()[0], player.stepper.find_chapter)
+
+
+def _arrive_as_bystander(view: View, story: Story, index: int) -> Arrival:
+    """Go to a chapter as Step and End do, without the picture of an earlier story."""
+    arrival = by_story.arrive(view, story, index)
+    return arrival if arrival.cursor.focus >= story.start else show_chapter(arrival)
 
 
 def shows_stage(view: View) -> bool:

@@ -46,7 +46,7 @@ MAX_CAPTION_LENGTH = 160
 
 _get_layout = lru_cache(maxsize=16)(Layout)
 # The pieces that have no part in a broken link, and give way to it.
-ROOM = r"etcd-\d+|card/.*"
+ROOM = r"etcd-\d+|card/.*|owners|stored-pods"
 
 
 def build_layout(data: Frame, width: float) -> Layout:

@@ -210,7 +210,7 @@ def test_diagnose_names_a_binding_for_an_account_in_another_namespace():
     c.kubectl("create rolebinding r --clusterrole=view --serviceaccount=kube-system:default")
     c.kubectl("run lister --image=bitnami/kubectl --restart=Never --command -- kubectl get pods")
     c.run(20)
-    assert "to ServiceAccount kube-system/default" in c.diagnose("lister").text()
+    assert "names ServiceAccount kube-system/default" in c.diagnose("lister").text()
 
 
 def test_replacing_pods_one_by_one_gives_no_counts_that_contradict_the_title():

@@ -52,7 +52,7 @@ MISSES = {
         STORING,
         build_storage("PersistentVolume", "disk", storageClassName="slow", **DISK),
     ),
-    "db-root.txt and key.text": (
+    "Secret db has key.text": (
         SECRET,
         READING,
         'patch secret db -p \'{"data":{"key.text":""}}\'',

@@ -89,7 +89,7 @@ def test_a_service_without_endpoints_refuses_at_once(cluster: Any) -> None:
     view = views.traffic(cluster, "client", "http://nobody/")
     assert any(hop["bad"] and "no endpoints" in hop["rule"] for hop in view.frame["hops"])
     assert view.frame["failed"] and "curl: (7)" in view.frame["end"]
-    (rules,) = [p for p in view.picture().pieces if p.kind == "Service"]
+    (rules,) = [p for p in view.picture().pieces if p.key == "rules"]
     assert rules.state == "failed" and "0 endpoints" in rules.label
     assert not [p for p in view.picture().pieces if p.name == "nobody"]
 

@@ -251,9 +251,14 @@ def _on_finish(live: LiveView, content: Content) -> None:
 @contextmanager
 def _explaining_standstill(view: View, reason: str) -> Iterator[None]:
     """Give a reason if the block leaves both the view and the clock where they are."""
-    before = view.cursor, view.cluster.world.now
+
+    def locate() -> tuple[int, ...]:
+        cursor = view.cursor
+        return cursor.event, cursor.focus, cursor.part, cursor.shows, view.cluster.world.now
+
+    before = locate()
     yield
-    if (view.cursor, view.cluster.world.now) == before and not view.player.pending:
+    if locate() == before and not view.player.pending:
         view.alert = view.alert or reason
 
 

@@ -261,7 +261,8 @@ def _iter_toolbar(head):
         is_common = command not in ("step", "back", "finish", "replay", "act")
         fields = {"seconds": 1} if command == "tick" else {}
         yield _offer(command, command, "", is_common, **fields)
-    yield _offer("compare", "compare", on=not head.get("since"))
+    if head["mode"] != "fork":
+        yield _offer("compare", "compare", on=not head.get("since"))
     yield _offer("until", "until", text="node/node-1 condition=Ready")
     for name in ("why", "tables"):
         yield _offer(f"open {name}", "open", name=name, open=True)

@@ -113,6 +113,7 @@ export function controls(send, toggle, playback) {
   const projector = panel("Projector mode", "projector");
   const timeline = command("Show the timeline", "tab", { name: "timeline" });
   const versus = command("Show both side by side", "side_by_side");
+  const compare = command("Compare with this moment", "compare", { on: true });
   const pin = command("", "pin");
   const replay = button("Replay this story", startOver);
   const by = make("select", {
@@ -167,7 +168,7 @@ export function controls(send, toggle, playback) {
       output,
       details,
       timeline,
-      live(command("Compare with this moment", "compare", { on: true })),
+      live(compare),
       live(command("Fork the cluster from here", "fork")),
       versus,
       help,
@@ -255,6 +256,8 @@ export function controls(send, toggle, playback) {
     details.hidden = !head.selected;
     timeline.hidden = !head.tabs;
     Object.assign(act, { hidden: !head.action, textContent: head.action });
+    // A fork always marks what differs from its original.
+    compare.hidden = isFork;
     versus.hidden = !isFork || !head.comparable;
     rewind.hidden = !(isPast || head.is_earlier);
     if (rewind.hidden) confirmRewind(false);

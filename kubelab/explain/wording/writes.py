@@ -31,7 +31,7 @@ def describe_write(write: Event, kind: str, name: str, old: Obj | None, new: Obj
     who = describe_actor(decision.actor if decision else get_author(write))
     reason = describe_decision(decision).reason if decision else ""
     # A reason that ends in its own consequence is a sentence already.
-    why = reason and (f"{to_upper(reason)}." if ", so " in reason else f"Because {reason}.")
+    why = reason and (f"{to_upper(reason)}." if ", so " in reason else f"That is because {reason}.")
     verb, before, after = "change", "", ""
     if old is None or new is None:
         verb = "create" if old is None else "delete"

@@ -45,6 +45,7 @@ from kubelab.views.core.drawing.workload_colors import inherit_colors
 from kubelab.views.core.experiment import get_open_experiment
 from kubelab.views.core.exports import still
 from kubelab.views.core.frames.choice import describe_words
+from kubelab.views.core.frames.headline import Headline
 from kubelab.views.core.frames.rendering import Renderer
 from kubelab.views.core.frames.words import Words
 from kubelab.views.core.inspection import causes
@@ -888,8 +889,8 @@ class View(Nesting, PublicApi):
                 cursor = steps.find(index).cursor
                 if cursor.shows != STEP:
                     continue
-                text = self._describe_step(cursor, BY_CHAPTER)
-                chapters[index] = chapter._replace(title=text["what"][:-1], why=text["why"])
+                step = Headline.from_parts(self._describe_step(cursor, BY_CHAPTER))
+                chapters[index] = chapter._replace(title=step.what, why=step.split_lines()[1])
             return chapters
 
     def _describe_step(self, cursor: Cursor, by: str) -> dict[str, str]:

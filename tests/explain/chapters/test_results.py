@@ -91,8 +91,8 @@ def test_a_pod_that_a_client_bound_was_waiting_for_its_own_scheduler(tmp_path):
     c.kubectl(f"create -f {path.as_posix()}")
     c.run(5)
     assert views.scheduler(c, "web").told.endswith(
-        "A client bound this pod to node-2. "
-        "The pod was waiting for its own scheduler, mine. This was 65 s ago."
+        "A client bound this pod to node-2: "
+        "the pod was waiting for its own scheduler, mine. This was 65 s ago."
     )
     c.kubectl("delete pod web")
     c.settle()
@@ -233,7 +233,10 @@ def test_a_write_says_what_it_means_and_whom_it_wakes():
     c.settle()
     view = views.etcd(c, "/registry/pods/default/", by="decision").replay()
     created, bound = view.step().told, view.step().told
-    assert "The ReplicaSet controller creates Pod web-" in created and "Because" in created
+    assert (
+        "The ReplicaSet controller creates Pod web-" in created
+        and ". That is because Repl" in created
+    )
     assert created.endswith("This wakes the scheduler.")
     assert "The scheduler binds Pod" in bound and "to node-1" in bound
     assert "This wakes the kubelet on node-1" in bound

@@ -4,6 +4,7 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.explain.records.writers import get_author
+from kubelab.views.core.frames.headline import Headline
 from kubelab.views.core.inspection.causes import split_sentence
 from tests.addons.load.apps import URL, web
 from tests.views.truth import frames
@@ -138,6 +139,19 @@ def test_the_owners_view_says_what_is_owned(alpine):
     assert "The new EndpointSlice is owned by Service other." in reasons
 
 
-def test_a_caption_that_is_split_at_because_loses_its_comma():
-    parts = split_sentence("No kubelet has pod big, because no node fits it.")
-    assert parts == {"what": "No kubelet has pod big.", "why": "Because no node fits it."}
+@pytest.mark.parametrize(
+    ("first", "second"),
+    [
+        ("No kubelet has pod big,", "because no node fits it."),
+        ("The pod waits", "because no node fits it."),
+        ("The API server receives a request over the network:", "GET /healthz."),
+        ("The sandbox has stopped;", "the pod is Running."),
+        ("You run “echo a: b”.", ""),
+    ],
+)
+def test_a_sentence_on_two_lines_stays_one_sentence(first, second):
+    text = f"{first} {second}".strip()
+    headline = Headline.from_parts(split_sentence(text))
+    assert ["".join(one for one, _ in line) for line in headline.to_spans()] == [first, second]
+    assert headline.add("Press Step.").to_sentence()["text"] == f"{text} Press Step."
+    assert headline.to_sentence()["what"] == f"{first.rstrip(',:;.')}."

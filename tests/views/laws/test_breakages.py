@@ -91,9 +91,10 @@ def open_view(c, name, tab):
 def check_last_picture(breakage, view, place):
     """Check the headline of a view that has come to the end of a breakage's story."""
     c, view = view.cluster, view.open_tab
-    sentence = view.state()["head"]["sentence"]
-    text = sentence["text"]
-    assert text == f"{sentence['what']} {sentence['why']}".strip(), place
+    head = view.state()["head"]
+    text = head["sentence"]["text"]
+    lines = ("".join(words for words, _ in line) for line in head["headline"])
+    assert text == " ".join(lines).strip(), place
     assert re.search(CAUSES[breakage.partition(" of ")[0]], text), (place, text)
     for claim, is_true in CLAIMS.items():
         for name in re.findall(claim, text):

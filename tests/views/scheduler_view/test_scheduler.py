@@ -49,7 +49,7 @@ def test_each_step_asks_all_nodes_one_filter() -> None:
     said = view.state()["head"]["sentence"]["text"]
     assert (
         "rules out 3 nodes with the NodeResourcesFit filter" in said
-        and "Each has 2 of 4 CPU requested, no room for 3" in said
+        and ": each has 2 of 4 CPU requested, no room for 3" in said
     )
     assert set(states(view).values()) == {"failed"}
     assert view.frame["message"] == ""

@@ -122,7 +122,7 @@ def test_the_queue_step_names_the_change_that_woke_the_pod():
     cluster.settle()
     view = open_tab(cluster).replay()
     headlines = [view.told, *(view.step().told for _ in range(4))]
-    assert any("again. Because node node-2 was relabeled" in one for one in headlines)
+    assert any("again, because node node-2 was relabeled" in one for one in headlines)
 
 
 @pytest.mark.parametrize("tab", ["map", "scheduler"])

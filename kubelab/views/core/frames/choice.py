@@ -68,7 +68,7 @@ def choose_headline(
     else:
         step = headline.lead_step(view, _describe_step(view, words))
         chosen = _add_breakage(view, step, breakage)
-    chosen = chosen.add(describe_broken_link(view, f"{chosen.what} {chosen.why}"))
+    chosen = chosen.add(describe_broken_link(view, chosen.to_sentence()["text"]))
     chosen = _guide(view, chosen).add(view.player.tour.describe_step())
     return chosen if view.desk.experiment else _hide_cause(view.owner, chosen, words)
 
@@ -116,7 +116,7 @@ def describe_words(cluster: ClusterLike, focus: int, words: Words, by: str) -> d
     result = words.result if by == BY_CHAPTER or not words.sentence else None
     description = causes.describe_event(cluster, focus, result.text if result else words.sentence)
     if result:
-        description |= {"what": f"{result.title}.", "why": result.why}
+        description |= {"what": result.title, "tail": "", "why": result.why}
         description |= headline.FAILED if result.is_failure else {}
     if words.actor or words.who:
         description |= {"actor": words.actor or description["actor"], "who": words.who}
@@ -260,4 +260,4 @@ def _hide_cause(view: View, chosen: Headline, words: Words) -> Headline:
     if journal.is_false_lead and journal.is_false_lead(view.position.chapter):
         counts = to_upper(summarize(view.cluster, view.cursor.event).counts)
         return Headline((words.summary or counts).removesuffix("."))
-    return chosen._replace(why="")
+    return chosen._replace(tail="", why="")

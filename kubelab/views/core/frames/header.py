@@ -34,6 +34,7 @@ def build_header(
     before = stops.previous(cursor.focus) if cursor.focus else None
     between = cursor.focus - (before or cursor.focus) - 1
     swept = view.by == SWEEP
+    chosen = choose_headline(view, frame, words, question)
     out: dict[str, Any] = {
         "kind": kind.name,
         "title": f"{kind.name} · sweep" if swept else kind.title(frame),
@@ -54,7 +55,8 @@ def build_header(
         "by": view.player.button_size.by,
         "rungs": list(get_detail_levels(kind)),
         "between": max(between, 0),
-        "sentence": choose_headline(view, frame, words, question).to_sentence(),
+        "sentence": chosen.to_sentence(),
+        "headline": chosen.to_spans(),
         "alt": words.alt,
         **(causes.describe_why(cluster, cursor) if has_causes else causes.NO_CAUSES),
         "alert": view.alert,
@@ -72,7 +74,6 @@ def build_header(
         # A sweep is hypothetical, so it shows no event of the trace.
         out |= {"parts": 1, "part": 1, "between": 0}
     out |= _describe_end(view) | _describe_buttons(view, out["chapters"])
-    out["headline"] = headline.color_sentence(out["sentence"])
     game = view.game.to_json() if view.game is not None else {}
     return {**out, "question": None, "verdict": None, "score": "", **game}
 

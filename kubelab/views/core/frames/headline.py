@@ -86,12 +86,15 @@ class Headline(NamedTuple):
     timing: str = ""
     # Whether it already says how the requests of the running loads fare.
     tells_traffic: bool = False
+    # The rest of a sentence that continues on the second line, such as ", because no node fits."
+    tail: str = ""
 
     @classmethod
     def from_parts(cls, parts: Mapping[str, str]) -> Headline:
-        """Build a headline from a sentence that has been split into `what` and `why`."""
-        actor, who = parts.get("actor", "you"), parts.get("who", "")
-        return cls(parts["what"].removesuffix("."), parts["why"], actor, who, "tone" in parts)
+        """Build a headline from a sentence that has been split into `what`, `tail` and `why`."""
+        what, actor = parts["what"].removesuffix("."), parts.get("actor", "you")
+        who = parts.get("who", "")
+        return cls(what, parts["why"], actor, who, "tone" in parts, tail=parts["tail"])
 
     def add(self, *sentences: str) -> Headline:
         return self._replace(why=" ".join(filter(None, (self.why, *sentences))))
@@ -101,31 +104,37 @@ class Headline(NamedTuple):
         actor = "controllers" if component in ACTORS else get_actor(component)
         return self._replace(actor=actor, who=who if self.what.startswith(f"{who} ") else "")
 
-    def to_sentence(self) -> dict[str, str]:
+    def split_lines(self) -> tuple[str, str]:
+        """Return the two lines of the headline, which read as one text."""
         # A question, or a sentence that ends in a quoted one, has its own punctuation.
-        what = self.what if self.what.endswith(("?", ".”")) else f"{self.what}."
+        stop = "" if self.what.endswith(("?", ".”")) else "."
+        stop, _, rest = (self.tail or stop).partition(" ")
+        return f"{self.what}{stop}", f"{rest} {self.why}".strip()
+
+    def to_sentence(self) -> dict[str, str]:
+        """Return the whole `text`, its first clause as a sentence, and its second line."""
+        first, second = self.split_lines()
         return {
             "actor": self.actor,
             "who": self.who,
-            "what": what,
-            "why": self.why,
-            "text": f"{what} {self.why}".strip(),
+            "what": self._replace(tail="").split_lines()[0],
+            "why": second,
+            "text": f"{first} {second}".strip(),
             **(FAILED if self.is_failure else {}),
             **({} if self.details is None else {"details": self.details}),
         }
 
-
-def color_sentence(sentence: dict[str, str]) -> list[list[tuple[str, str]]]:
-    """Split a sentence into colored spans. Its actor leads in color, or else its failure in red."""
-    what, who, actor = sentence["what"], sentence["who"], sentence["actor"]
-    spans = [(what, "")]
-    if who and actor not in ("", "you") and what.startswith(f"{who} "):
-        name = who.removeprefix("The ")
-        spans = [(who.removesuffix(name), ""), (name, actor), (what.removeprefix(who), "")]
-    elif "tone" in sentence:
-        clause = what.removesuffix(".").partition(", ")[0]
-        spans = [(clause, sentence["tone"]), (what.removeprefix(clause), "")]
-    return [spans, [(sentence["why"], "")]]
+    def to_spans(self) -> list[list[tuple[str, str]]]:
+        """Split the lines into spans. The actor leads in color, or else a failure in red."""
+        (first, second), who = self.split_lines(), self.who
+        spans = [(first, "")]
+        if who and self.actor not in ("", "you") and first.startswith(f"{who} "):
+            name = who.removeprefix("The ")
+            spans = [(who.removesuffix(name), ""), (name, self.actor), (first[len(who) :], "")]
+        elif self.is_failure:
+            clause = self.what.partition(", ")[0]
+            spans = [(clause, FAILED["tone"]), (first.removeprefix(clause), "")]
+        return [spans, [(second, "")] if second else []]
 
 
 def find_wait(view: View) -> Wait | None:

@@ -36,26 +36,6 @@ EFFECT_SEARCH_WINDOW, MAX_EFFECTS, MAX_EFFECTS_SHOWN = 4000, 72, 6
 # The maximum number of events that are listed between two stops.
 MAX_SKIPPED_EVENTS = 60
 
-# Words that are never names, even if they also appear elsewhere in the sentence.
-COMMON_WORDS = (
-    "a",
-    "an",
-    "all",
-    "another",
-    "each",
-    "every",
-    "it",
-    "its",
-    "no",
-    "one",
-    "that",
-    "the",
-    "their",
-    "there",
-    "they",
-    "this",
-)
-
 # Labels for event verbs that would mean little to a beginner.
 VERB_LABELS = {
     "txn": "writes", "put": "writes", "delete_range": "deletes", "range": "reads",
@@ -109,24 +89,16 @@ def describe_event(cluster: ClusterLike, focus: int, sentence: str = "") -> dict
 
 
 def split_sentence(text: str) -> dict[str, str]:
-    """Split a sentence into what happened and why, at a colon or the word "because".
+    """Split a sentence before a colon, the word "because" or a semicolon, and change no word.
 
-    The second part can also be a consequence that follows a semicolon.
+    The `tail` is the rest of the sentence, beginning with its punctuation.
     """
-    for sign, begin in ((": ", ""), (" because ", "Because "), ("; ", "")):
+    for sign in (": ", " because ", "; "):
         at = mask_quotes(text).find(sign)
-        what, why = text[:at], text[at + len(sign) :]
+        what = text[:at].removesuffix(",")
         if at >= 0 and "{" not in what and "[" not in what:
-            # Do not capitalize the name of an object or a program.
-            first = why.partition(" ")[0].strip(".,")
-            named = any(sign in first for sign in "/-.:")
-            named = named or any(word.startswith(first) for word in what.split())
-            named = not first or (named and first not in COMMON_WORDS)
-            # A reason that ends in its own consequence is a sentence already.
-            opening = "" if ", so " in why else begin
-            why = opening + why if opening or named else why[:1].upper() + why[1:]
-            return {"what": f"{what.removesuffix(',')}.", "why": why}
-    return {"what": text, "why": ""}
+            return {"what": what, "tail": text.removeprefix(what), "why": ""}
+    return {"what": text, "tail": "", "why": ""}
 
 
 def name_actor(event: Event) -> str:

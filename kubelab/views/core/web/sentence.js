@@ -39,7 +39,11 @@ function buildDetails(text) {
 }
 
 export function showSentence(box, head) {
-  const [what, why] = head.headline;
+  const [first, why] = head.headline;
+  // An alert takes the place of the second line, so the sentence ends with the first.
+  const what = head.alert
+    ? first.map(([text, tone]) => [text.replace(/[,:;]$/, "."), tone])
+    : first;
   const part = head.parts > 1 ? ` (${head.part} of ${head.parts})` : "";
   // A question can take the place of the ending.
   const isOwn = what.map(([text]) => text).join("") === head.sentence?.what;

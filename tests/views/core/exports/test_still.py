@@ -12,7 +12,7 @@ from kubelab import Cluster, views
 from kubelab.views.core.controls.control import format_value
 from kubelab.views.core.exports import still
 from kubelab.views.core.exports.export import record_states
-from kubelab.views.core.frames.headline import Headline, color_sentence
+from kubelab.views.core.frames.headline import Headline
 from tests.support.tiers import mark_others
 from tests.views.stand_in import story
 
@@ -75,7 +75,7 @@ def test_who_acts_is_named_once() -> None:
     ],
 )
 def test_the_headline_colors_its_actor_or_its_failure(headline, colored):
-    spans, _ = color_sentence(headline.to_sentence())
+    spans, _ = headline.to_spans()
     assert "".join(text for text, _ in spans) == f"{headline.what}."
     assert {text: tone for text, tone in spans if tone} == colored
 

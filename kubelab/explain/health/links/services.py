@@ -12,7 +12,7 @@ from kubelab.api.helpers.links.values import Port
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of, walk_leaves
 from kubelab.explain.health.clues import list_open_ports
 from kubelab.explain.health.doubts import find_target_port, list_declared_ports
-from kubelab.explain.health.inference import Stored, find_selected_workload, is_active
+from kubelab.explain.health.inference import Stored, find_selected_workload, get_subject, is_active
 from kubelab.explain.health.links.objects import (
     find_author,
     iter_references,
@@ -22,6 +22,7 @@ from kubelab.explain.health.links.objects import (
 )
 from kubelab.explain.health.problems import Problem, Problems
 from kubelab.explain.readers.milestones import get_workload
+from kubelab.explain.records.origins import find_last_write
 from kubelab.sim.records.reason_names import Reason
 
 PROGRAM, REQUEST = "the program", "the request"
@@ -44,10 +45,23 @@ def find_service_miss(problems: Problems, service: Obj, problem: Problem) -> Mis
     if problem.reason == Reason.NO_NAMED_PORT:
         return find_target_miss(problems, service)
     if problem.reason == Reason.CLOSED_PORT:
-        return find_listener_miss(stored, problem, service)
+        is_replaced = _has_new_program(problems, service, problem.values.get("pod"))
+        return None if is_replaced else find_listener_miss(stored, problem, service)
     if problem.reason == Reason.NO_PORT and isinstance(port := problem.values.get("wanted"), Port):
         return _find_port_miss(stored, service, port)
     return None
+
+
+def _has_new_program(problems: Problems, service: Obj, pod: object) -> bool:
+    """Check whether a pod's workload was edited after its Service, whose port then is no slip."""
+    author = find_author(problems.stored, pod) if isinstance(pod, Obj) else None
+    if author is None or get(author, "metadata", "generation", default=1) == 1:
+        return False
+    cluster, event = problems.cluster, problems.event
+    edited, written = (
+        find_last_write(cluster, get_subject(one), event) for one in (author, service)
+    )
+    return edited > written
 
 
 def find_selector_miss(problems: Problems, service: Obj) -> Miss | None:

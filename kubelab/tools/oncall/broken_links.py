@@ -45,7 +45,12 @@ def _find_own_miss(problems: Problems, obj: Obj) -> Miss | None:
 
 
 def _drop_advice(answer: Answer, problems: Problems, obj: Obj) -> Answer:
-    """Leave out the usual remedy, which would create an object for the slip."""
+    """Leave out the usual remedies, which would create an object for the slip."""
     problem = problems.find_for(obj)
     usual = problem.remedy if problem else ""
-    return answer._replace(advice=tuple(one for one in answer.advice if one != usual))
+    # A part about the same object explains why the API server refuses its pods.
+    parts = (
+        one._replace(remedies=()) if one.about == answer.about else one for one in answer.parts
+    )
+    advice = tuple(one for one in answer.advice if one != usual)
+    return answer._replace(advice=advice, parts=tuple(parts))

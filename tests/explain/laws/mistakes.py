@@ -130,7 +130,7 @@ MISTAKES = {
         {"volumeMounts": [{"name": "data", "mountPath": "/key"}]},
     ),
     "account": Mistake(
-        f"ServiceAccount scout {ELSEWHERE}",
+        "ServiceAccount scout in namespace default, and it is in shop",
         _in_shop("serviceaccount scout"),
         {"serviceAccountName": "scout"},
     ),

@@ -110,6 +110,9 @@ def is_told(miss: Miss, text: str) -> bool:
         return True
     if miss.link in NEVER_IMPLIED:
         return False
+    if miss.link is Link.NAMESPACE and f" in {miss.found.value}" not in text:
+        # An app often has the name of its namespace.
+        return False
     ends = miss.wanted, miss.found
     if any(
         end.is_default or not isinstance(end.value, (str, int)) or not end.value for end in ends

@@ -11,6 +11,7 @@ from tests.support.boots import fork_settled
 from tests.support.endings import read_ending
 from tests.support.page import Page
 from tests.views.browser import cast
+from tests.views.laws.breakages import edit_corefile
 from tests.views.laws.scheduling_stories import build_app, set_up
 from tests.views.laws.steps import read_step
 from tests.views.laws.test_scheduler_causes import build_disk, match, mount
@@ -92,6 +93,19 @@ def test_a_reverse_lookup_is_explained_by_the_kubernetes_plugin():
         c.terminal(f"kubectl exec t -- dig -x {address}")
         words = read_step(views.dns(c)).words
         assert expected[address] in words and ("internet" in words) == (address == "8.8.8.8"), words
+
+
+def test_a_reverse_lookup_names_a_kubernetes_plugin_that_lacks_the_reverse_zone():
+    c = fork_settled(nodes=1)
+    set_up(c, "run t --image=nicolaka/netshoot -- sleep infinity")
+    edit_corefile("cluster.local in-addr.arpa ip6.arpa", "cluster.local")(c)
+    c.run(150)
+    address = c.get("Service", "kubernetes")["spec"]["clusterIP"]
+    for _ in range(2):
+        c.terminal(f"kubectl exec t -- dig -x {address}")
+        words = read_step(views.dns(c)).words
+        assert "of the Corefile does not serve in-addr.arpa" in words, words
+        assert "internet" not in words, words
 
 
 @pytest.mark.parametrize("command", ["curl -sS", "wget -O-"])

@@ -26,6 +26,7 @@ from kubelab.sim.records.reason_names import Reason
 
 # All of these addresses stand for the same public name server.
 PUBLIC_SERVERS = frozenset((SERVER, *PUBLIC_RESOLVERS))
+REVERSE_ZONE = "in-addr.arpa"
 POLICIES = {"random": "at random", "round_robin": "in turn", "sequential": "in order"}
 # What a plugin without fallthrough does not cover.
 UNCOVERED = {Failure.NOT_LISTED: "that it does not list", Failure.NO_MATCH: "that does not match"}
@@ -195,6 +196,8 @@ def explain_unserved_zone(record: LookupRecord, query: Query, domain: str) -> Ca
         return None
     step = step._replace(plugin="kubernetes", directive=directive, line=directive.line)
     why = f"The pod searches {domain}, so its query passes that plugin by."
+    if domain == REVERSE_ZONE:
+        why = "Only that plugin has the PTR records of Services and their endpoints."
     return blame_line(record, query, step, f"{name_plugin(step)} does not serve {domain}", why)
 
 

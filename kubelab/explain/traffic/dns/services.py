@@ -8,6 +8,7 @@ from kubelab.api.objects import get, key_of, name_of, namespace_of
 from kubelab.explain.captions import join_sentences
 from kubelab.explain.health.inference import is_active
 from kubelab.explain.health.problems import Problems
+from kubelab.explain.traffic.dns import plugins
 from kubelab.explain.traffic.dns.cause import Cause, Decider
 from kubelab.explain.traffic.dns.meaning import Meaning
 from kubelab.explain.traffic.dns.record import ADDRESS_TYPES, Detail, LookupRecord, Query, strip_dot
@@ -96,11 +97,9 @@ def explain_missing(record: LookupRecord, meaning: Meaning, query: Query) -> Cau
 
 def _explain_reverse(record: LookupRecord, query: Query) -> Cause | None:
     """Explain why the kubernetes plugin has passed on the reverse name of a private address."""
-    octets = query.name.lower().removesuffix(".in-addr.arpa.").split(".")
+    octets = query.name.lower().removesuffix(f".{plugins.REVERSE_ZONE}.").split(".")
     address = ".".join(reversed(octets))
-    is_declined = any(step.plugin == "kubernetes" for step in query.trail.steps)
-    # A cached response has only the plugin that replied, which is the last one.
-    if not (is_declined or query.trail.find(Outcome.CACHED)) or not is_address(address):
+    if not is_address(address):
         return None
     stored = record.problems.stored
     # A pod on the host network has its node's address, so nodes come first.
@@ -113,6 +112,12 @@ def _explain_reverse(record: LookupRecord, query: Query) -> Cause | None:
     owners += [f"pod {shorten(key_of(pod))}" for pod in pods if is_active(pod)]
     if not owners and ip_address(address).is_global:
         return None
+    if not any(step.plugin == "kubernetes" for step in query.trail.steps):
+        unserved = plugins.explain_unserved_zone(record, query, plugins.REVERSE_ZONE)
+        # A cached response does not tell which plugins the first query has passed.
+        cached = query.trail.find(Outcome.CACHED)
+        if unserved or not cached:
+            return plugins.explain_cached(query, cached) if cached else unserved
     rule = "only Services and their ready endpoints have PTR records."
     why = f"It belongs to {owners[0]}, but {rule}" if owners else f"In a cluster, {rule}"
     return Cause(Decider.NAME, f"CoreDNS knows no Service or endpoint at {address}", why, query)

@@ -3,6 +3,8 @@
 import pytest
 
 from kubelab import Cluster
+from kubelab.api.errors import ApiError
+from kubelab.tools.kubectl.cmd.apply.patcher import LAST_APPLIED
 from kubelab.tools.kubectl.commands import execute
 
 pytestmark = pytest.mark.slow
@@ -55,3 +57,23 @@ def test_a_kustomization_field_of_the_wrong_type_is_named(tmp_path, text, proble
     (tmp_path / "kustomization.yaml").write_text(text)
     status, _, err = execute(None, ["kustomize", str(tmp_path)])
     assert status == 1 and problem in err
+
+
+@pytest.mark.parametrize("text", ["[1]", "7", '"a"', "{oops"])
+def test_a_broken_last_applied_annotation_is_named_and_can_be_replaced(c, text):
+    c = c.fork()
+    c.terminal("kubectl create configmap notes -o yaml --dry-run=client > notes.yaml")
+    c.terminal("kubectl apply -f notes.yaml")
+    c.kubectl(f"annotate configmap notes --overwrite '{LAST_APPLIED}={text}'")
+    for command in (
+        "apply -f notes.yaml",
+        "diff -f notes.yaml",
+        "apply view-last-applied configmap notes",
+        "apply edit-last-applied configmap notes",
+    ):
+        result = c.terminal(f"kubectl {command}")
+        assert result.status and "must be a JSON object" in result, command
+    with pytest.raises(ApiError, match="must be a JSON object"):
+        c.apply({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "notes"}})
+    c.terminal("kubectl apply set-last-applied -f notes.yaml")
+    assert c.terminal("kubectl apply -f notes.yaml").status == 0

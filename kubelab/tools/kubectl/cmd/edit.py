@@ -18,12 +18,12 @@ from typing import Any
 from kubelab.api import kinds
 from kubelab.api.errors import ApiError
 from kubelab.api.formats import manifests
-from kubelab.api.objects import Arr, Obj, annotations_of, freeze, get, name_of, with_
+from kubelab.api.objects import Arr, Obj, annotations_of, get, name_of, with_
 from kubelab.api.patching import strategic
 from kubelab.api.rest import MERGE_PATCH, STRATEGIC_PATCH
 from kubelab.sim.host import storage
 from kubelab.tools.kubectl import filesystem
-from kubelab.tools.kubectl.cmd.apply.patcher import LAST_APPLIED
+from kubelab.tools.kubectl.cmd.apply.patcher import LAST_APPLIED, read_last_applied
 from kubelab.tools.kubectl.errors import CommandError, format_server_error, make_command_error
 from kubelab.tools.kubectl.paths import build_resource_path
 from kubelab.tools.kubectl.printers import output
@@ -53,9 +53,8 @@ def edit_last_applied(session: Session, args: list[str]) -> None:
     """Run `kubectl apply edit-last-applied`."""
     noted = []
     for target, obj in fetch_targets(session, select_targets(session, args)):
-        text = annotations_of(obj).get(LAST_APPLIED)
-        if text is not None:
-            noted.append((target, freeze(json.loads(text))))
+        if LAST_APPLIED in annotations_of(obj):
+            noted.append((target, read_last_applied(obj)))
     _edit_objects(session, noted, _save_last_applied)
 
 

@@ -261,7 +261,7 @@ def _view_last_applied(session: Session, args: list[str]) -> None:
                     f'{target.name}\n "{target.source}": <nil>'
                 )
             continue
-        applied = json.loads(text)
+        applied = patcher.read_last_applied(obj)
         if session.flags.get_string("output", "yaml") == "json":
             session.print(json.dumps(applied, indent=2, sort_keys=True))
         else:

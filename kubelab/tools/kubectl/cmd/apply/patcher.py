@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from typing import Any
 
 from kubelab.api import errors, kinds
@@ -177,13 +178,25 @@ def without_resource_version(obj: Obj) -> Obj:
     return without(obj, ("metadata", "resourceVersion"))  # type: ignore[no-any-return]
 
 
+def read_last_applied(obj: Obj) -> Obj:
+    """Parse the last-applied annotation. Raises ApiError (400) unless it is a JSON object."""
+    text = get(obj, "metadata", "annotations", LAST_APPLIED) or "null"
+    with suppress(ValueError):
+        applied = json.loads(text)
+        if isinstance(applied, dict | None):
+            return Obj(freeze(applied or {}))
+    raise errors.bad_request(
+        f"invalid JSON document: the annotation {LAST_APPLIED} must be a JSON object. "
+        "Replace it with `kubectl apply set-last-applied -f FILE`."
+    )
+
+
 def create_patch(kind: Kind, desired: Obj, live: Obj) -> tuple[Obj | None, str]:
     """Return the patch from the live to the desired object (or None) and its media type.
 
     Custom resources have no merge keys, so their lists are replaced entirely.
     """
-    before = get(live, "metadata", "annotations", LAST_APPLIED)
-    original = freeze(json.loads(before)) if before else Obj()
+    original = read_last_applied(live)
     custom = not kind.built_in_name
     if custom:
         change = freeze(strategic.create_three_way_merge_patch(original, desired, live))

@@ -698,6 +698,9 @@ def _list_other_problems(ending: Ending, *earlier: Problem) -> list[Problem]:
         is_named = problem.reason == Reason.CORDONED and not ending.hides_causes
         if is_named and any(_blames_cordon(one, problem) for one in told):
             continue
+        if problem.root.reason == Reason.STALE_CACHE and _is_told(problem, headline.problem):
+            # The headline is that cause, and it applies to every object alike.
+            problem = problem._replace(text=_describe_symptom(problem))
         untold = [one for one in problem.parts or [problem] if not _is_among(one, told)]
         if untold:
             # A pod's problem does not spell out that its own node is NotReady too.
@@ -706,6 +709,12 @@ def _list_other_problems(ending: Ending, *earlier: Problem) -> list[Problem]:
             # The text of a fault does not include its cause.
             told += [problem] if problem.names else problem.chain
     return others
+
+
+def _describe_symptom(problem: Problem) -> str:
+    if "pods" not in problem.values:
+        return problem.brief
+    return fill_template("{pods:pod} of {app} {pods:is|are} {status}", problem.values)
 
 
 def _blames_cordon(problem: Problem | None, cordon: Problem) -> bool:

@@ -297,7 +297,7 @@ def _read_state(
     tray = list_waiting_pods(pods_by_node[""])
     shown = {row["name"] for row in tray}
     queue = [pod for pod in own if key_of(pod) in shown]
-    services = traffic.list_services(story)
+    services = traffic.list_services(story, outages)
     last_write = _cite_revision(cluster, index, cut, events)
     return {
         "isolated": outages.list_isolated(),

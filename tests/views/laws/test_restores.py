@@ -104,3 +104,14 @@ def test_the_view_and_diagnose_name_the_stale_caches():
     for subject in ("svc/web", "deployment/web"):
         answer = str(cluster.diagnose(subject))
         assert "Restart the API server" in answer and "targetPort" not in answer
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_bumped", [False, True])
+def test_the_map_claims_no_rules_for_a_service_that_kube_proxy_has_missed(is_bumped):
+    cluster = prepare(["delete deployment shop", CHANGES[0]])
+    restore(cluster, is_bumped=is_bumped)
+    view = views.architecture(cluster)
+    assert ("rules on every node" in view.picture().piece("service/default/web").body) == is_bumped
+    assert Screen(view).sentence.count("still cache") == (not is_bumped)
+    assert ("stored as Running but down" in Screen(view).sentence) != is_bumped

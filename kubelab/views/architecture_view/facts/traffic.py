@@ -18,6 +18,7 @@ from kubelab.explain.index import Index
 from kubelab.explain.past import find_object
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.records.load_counts import DNS_SERVICE as DNS_SERVICE
+from kubelab.explain.records.outages import Outages
 from kubelab.explain.records.writers import MAX_REQUEST_CAUSES, find_request_start, iter_causes
 from kubelab.explain.traffic.deliveries import find_refusal
 from kubelab.explain.traffic.loads import get_host, read_switches
@@ -98,7 +99,7 @@ class Service(TypedDict):
     is_gone: bool
     # Whether it has no ready endpoints, but terminating ones that still get requests.
     is_draining: bool
-    # Whether the story has created it, and has not yet told of kube-proxy's rules.
+    # Whether the story has yet to tell of a new Service's rules, or kube-proxy missed a restore.
     awaits_rules: bool
     # Why clients no longer reach it, in wordings from longest to shortest.
     obstacle: list[str]
@@ -373,7 +374,7 @@ def is_primary_slice(endpoint_slice: Obj, service: Obj) -> bool:
     return second is None or endpoint_slice.get("addressType") != second
 
 
-def list_services(story: StoryState) -> list[Service]:
+def list_services(story: StoryState, outages: Outages) -> list[Service]:
     """List the user's Services, after that of the cluster's DNS if that fails."""
     snapshot = story.snapshot
     connections = story.ending.clients.lost if story.ending else []
@@ -386,6 +387,8 @@ def list_services(story: StoryState) -> list[Service]:
         slices.setdefault(f"{one['metadata'].get('namespace')}/{name}", []).append(one)
     has_told_rules = any(one.kind is MilestoneKind.RULES for one in story.milestones)
     is_before_rules = story.has_begun and not (story.ending or has_told_rules)
+    stale = (one for one in outages.stale_objects if one.component.startswith("kube-proxy/"))
+    missed = {one.subject.key for one in stale if one.subject.kind == "Service"}
     services: list[Service] = []
     # The oldest Service is usually the one that clients use.
     for name, original in sorted(
@@ -409,7 +412,7 @@ def list_services(story: StoryState) -> list[Service]:
             "is_external": bool(external),
             "is_gone": name not in stored,
             "is_draining": bool(rows and not ready and Endpoints(story).list_used(name)),
-            "awaits_rules": is_before_rules and name not in originals,
+            "awaits_rules": (is_before_rules and name not in originals) or name in missed,
             "obstacle": _describe_obstacle(lost.get(name)),
         }
         if name != DNS_SERVICE:

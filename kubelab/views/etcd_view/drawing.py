@@ -47,6 +47,7 @@ from kubelab.views.etcd_view.grid import (
     GAP,
     HEADER_HEIGHT,
     PAGER_WIDTH,
+    RESULT_HEADING,
     ROW_HEIGHT,
     Grid,
     format_cell,
@@ -105,6 +106,7 @@ def draw(data: dict[str, Any], width: float) -> Picture:
         line += omissions.get(name, "") + arrows.get(index, "")
         picture.add(f"line/{name}", 0, y + LINE_Y, line, layer=LINES)
         _add_delay(picture, grid, name, y + LINE_Y)
+        _add_result(picture, grid, row, y + LINE_Y)
         for cell in grid.cells.get(name, ()):
             _add_pill(picture, grid, cell, y)
 
@@ -156,7 +158,8 @@ def _add_corner(picture: Picture, grid: Grid, compacted: Fact | None) -> None:
     history, room, y = grid.history, grid.left - 2, grid.top + 4
     if not history["by_writer"] and (compacted or grid.spans):
         words = f"compacted at {compacted['value']}" if compacted else "Revision"
-        body = draw_label(room - 4, 12, words, room, size=12, fill="muted", anchor="end")
+        base = 10 if history["is_detail"] or history["routine"] else 12
+        body = draw_label(room - 4, base, words, room, size=12, fill="muted", anchor="end")
         picture.add("compacted", 0, grid.top, body, facts=(compacted,) if compacted else ())
         y += 7
     if history["is_detail"]:
@@ -203,7 +206,7 @@ def _add_pagers(picture: Picture, grid: Grid) -> None:
     """Count the writes in the columns that are left out."""
     history = grid.history
     first, counts = history["first"], [column["count"] for column in history["columns"]]
-    for x, start, end in grid.gaps:
+    for x, w, start, end in grid.gaps:
         # A column that is not described is a single revision.
         count = sum(counts[at] if 0 <= at < len(counts) else 1 for at in range(start, end))
         name, sign, where = f"after {start}", "…", "in between"
@@ -212,26 +215,42 @@ def _add_pagers(picture: Picture, grid: Grid) -> None:
             name, sign, where, last = "left", "‹", "to the left", end - 1
         elif start > max(grid.spans):
             name, sign, where = "right", "›", "to the right"
-        middle, text = PAGER_WIDTH / 2, str(count) if count < 1000 else f"{count // 1000}k"
-        body = draw_rect(0, 1, PAGER_WIDTH, HEADER_HEIGHT - 2, fill="tint-api")
-        body += draw_text(middle, 12, sign, bold=True, fill="deep-api", anchor="middle")
+        middle, text = w / 2, str(count) if count < 1000 else f"{count // 1000}k"
+        body = draw_rect(0, 1, w, HEADER_HEIGHT - 2, fill="tint-api")
+        still = draw_text(middle, 25, f"+{text}", size=12, fill="muted", anchor="middle")
+        if w > PAGER_WIDTH:
+            heading = draw_text(middle, 12, RESULT_HEADING, size=12, anchor="middle")
+            body, still, text = body + heading, heading + still, f"+{text} {sign}"
+        else:
+            body += draw_text(middle, 12, sign, bold=True, fill="deep-api", anchor="middle")
         body += draw_text(middle, 25, text, size=12, fill="deep-api", anchor="middle")
         label, facts = f"{plural(count, 'more write')} {where}", (constant(count),)
         link = {"kind": "page", "name": str(first + last), "label": label}
-        still = draw_text(middle, 25, f"+{text}", size=12, fill="muted", anchor="middle")
         picture.add(f"page/{name}", x, grid.top, body, facts=facts, still=still, **link)
 
 
 def _draw_omissions(grid: Grid) -> dict[str, str]:
     """Mark the rows that have writes in the columns that are left out."""
     marks: dict[str, str] = {}
-    for x, start, end in grid.gaps if grid.history["by_writer"] else ():
+    for x, w, start, end in grid.gaps if grid.history["by_writer"] else ():
+        if w > PAGER_WIDTH:
+            continue
         dots = "".join(
             draw_rect(x + 6 + 5 * at, -1.5, 3, 3, radius=1.5, fill="muted") for at in range(3)
         )
         for row in {one["row"] for one in grid.history["cells"] if start <= one["column"] < end}:
             marks[row] = marks.get(row, "") + dots
     return marks
+
+
+def _add_result(picture: Picture, grid: Grid, row: Row, y: float) -> None:
+    """Say how a row has ended, if its last write is among those that a wide pager counts."""
+    name, text = row["name"], row["result"]
+    for x, w, start, _ in (one for one in grid.gaps if one.width > PAGER_WIDTH):
+        if any(one["row"] == name and one["column"] >= start for one in grid.history["cells"]):
+            body = draw_rect(0, -8, w, 16, fill="paper")
+            body += draw_text(w / 2, 4, text, size=12, fill="muted", anchor="middle")
+            picture.add(f"result/{name}", x, y, body, facts=(constant(text),))
 
 
 def _add_fold(picture: Picture, grid: Grid, row: Row, y: float) -> None:

@@ -21,6 +21,9 @@ MIN_COLUMN_WIDTH, MAX_COLUMN_WIDTH, MIN_NAME_WIDTH = 68, 156, 150
 USUAL_COLUMNS = 6
 # A history with no more rows than this spreads them out, and leaves the rest to the panel.
 FEW_ROWS, MAX_PITCH, MAX_PILL_HEIGHT = 4, 64, 34
+RESULT_HEADING = "Last write"
+# A chain of this many columns gives none of them up.
+MIN_CHAIN = 4
 
 
 def split_heading(column: Column) -> tuple[str, str]:
@@ -40,9 +43,10 @@ def format_cell(cell: Cell) -> tuple[str, str]:
 
 
 class Gap(NamedTuple):
-    """Some adjacent columns that are left out, with the left edge of their pager."""
+    """Some adjacent columns that are left out, with the left edge and the width of their pager."""
 
     x: float
+    width: float
     start: int
     end: int
 
@@ -62,7 +66,10 @@ class Grid:
         self.top = 52 if self.is_stacked else 27
         self.left = max(width * 0.24, 112)
         # Even a phone has room for a write and its cause.
-        self.widest = min((width - self.left) // 2 - PAGER_WIDTH, MAX_COLUMN_WIDTH)
+        self.is_chain = history["by_writer"] and not history["is_paged"]
+        # A chain's columns get narrower by themselves if it needs a second pager.
+        pagers = PAGER_WIDTH * (1 if self.is_chain else 2)
+        self.widest = min((width - self.left - pagers) // 2, MAX_COLUMN_WIDTH)
         widths = self._measure_columns()
         self.spans: dict[int, tuple[float, float]] = {}
         self.gaps: list[Gap] = []
@@ -100,25 +107,44 @@ class Grid:
         return [min(max(one, MIN_COLUMN_WIDTH), self.widest) for one in widths]
 
     def _place_columns(self, widths: list[float]) -> None:
-        history = self.history
-        is_chain = history["by_writer"] and not history["is_paged"]
+        history, is_chain = self.history, self.is_chain
         usual_left = self.left
         if history["by_writer"] and not self.is_stacked:
             # The names give up some of their room, if another column then fits.
             self.left = min(self.left, MIN_NAME_WIDTH)
         shown = self._fit_chain(widths) if is_chain else self._fit_page(widths)
-        self.left = min(usual_left, self.left + max(self._measure_rest(widths, shown) - 1, 0))
+        shown, extra = self._fit_results(widths, shown) if is_chain else (shown, 0)
+        rest, gaps, end = self._measure_rest(widths, shown), self._list_gaps(shown), max(shown) + 1
+        given = min(usual_left - self.left, max(rest - extra - 1, 0))
+        self.left, rest = self.left + given, rest - extra - given
         usual = (self.width - self.left) / USUAL_COLUMNS
         wanted = {at: max(usual - widths[at], 0) for at in shown}
-        share = min(max(self._measure_rest(widths, shown), 0) / (sum(wanted.values()) or 1), 1)
-        x, gaps = self.left, self._list_gaps(shown)
+        share = min(max(rest, 0) / (sum(wanted.values()) or 1), 1)
+        x = self.left
         for at in sorted([*shown, *gaps]):
             if at in gaps:
-                self.gaps.append(Gap(x, at, gaps[at]))
-                x += PAGER_WIDTH
+                self.gaps.append(Gap(x, PAGER_WIDTH + extra * (at == end), at, gaps[at]))
+                x += self.gaps[-1].width
             else:
                 self.spans[at] = x, widths[at] + wanted[at] * share
                 x += self.spans[at][1]
+
+    def _fit_results(
+        self, widths: list[float], shown: Collection[int]
+    ) -> tuple[Collection[int], float]:
+        """Return the columns to show, and the room for the rows' results below the last pager."""
+        history, end = self.history, max(shown) + 1
+        choices = [shown] if end < len(widths) else []
+        # The results are worth a column only if most of the story comes after it.
+        if len(widths) - end >= len(shown) > MIN_CHAIN and end - 1 != history["last"]:
+            choices.append(sorted(shown)[:-1])
+        for columns in choices:
+            names = {one["row"] for one in history["cells"] if one["column"] > max(columns)}
+            texts = [one["result"] for one in history["rows"] if one["name"] in names]
+            extra = max(measure_text(one, 12) for one in (RESULT_HEADING, *texts)) + 8 - PAGER_WIDTH
+            if extra <= self._measure_rest(widths, columns):
+                return columns, extra
+        return shown, 0
 
     def _list_gaps(self, shown: Collection[int]) -> dict[int, int]:
         """Map the start of each run of columns that are left out to its end."""
@@ -149,7 +175,7 @@ class Grid:
         if self._measure_rest(widths, everything) >= 0:
             return everything
         shown = {last, *[at for at in self.history["wanted"] if at != last][:1]}
-        # On a phone, the write and its nearest link get narrower to make room for a third pager.
+        # On a phone, the write and its nearest link get narrower to make room for more pagers.
         lack = min(self._measure_rest(widths, shown), 0) / len(shown)
         for at in shown:
             widths[at] += lack

@@ -78,12 +78,13 @@ class Cell(TypedDict):
 
 
 class Row(TypedDict):
-    """A key, or a fold if it has a `title`."""
+    """A key, or a fold if it has a `title`. `result` sums up the last write to each of its keys."""
 
     name: str
     title: str
     is_open: bool
     mark: str
+    result: str
 
 
 class Reaction(TypedDict):
@@ -257,14 +258,15 @@ class HistoryBuilder:
             reveal = self.browsing.folds[-1]
         shown = {place: self._choose_shown(writes) for place, writes in cells.items()}
         arrows, reaction = self._trace_chain(cells, shown, anchor)
-        places, joined = list(cells), [*([reaction["ends"]] if reaction else []), *arrows]
+        places, joined = list(cells), list(arrows)
+        if reaction:
+            # Once the story has moved on from an undoing, the current write's own cause is first.
+            joined.insert(shown[places[reaction["ends"][1]]] != anchor, reaction["ends"])
         return History(
             by_writer=by_writer,
             is_detail=bool(self.browsing.writer),
             is_paged=self.browsing.last_column is not None,
-            rows=[
-                Row(name=one.name, title=one.title, is_open=not one.keys, mark="") for one in rows
-            ],
+            rows=[self._describe_row(one, cells if by_writer else {}) for one in rows],
             columns=[self._describe_column(one, by_writer=by_writer) for one in columns],
             cells=[self._describe_cell(place, cells[place], shown[place]) for place in cells],
             arrows=arrows,
@@ -278,6 +280,15 @@ class HistoryBuilder:
             reveal=reveal,
             most_rows=len(rows),
         )
+
+    def _describe_row(self, row: Group, cells: dict[Place, list[Write]]) -> Row:
+        own = (write for place in cells if place[0] == row.name for write in cells[place])
+        writes, result = sorted(one for one in own if one[0].type == "write"), ""
+        if writes and row.title:
+            result = self._summarize_group(writes)
+        elif writes:
+            result = summarize_write(self.cluster, self.journal, *writes[-1])
+        return Row(name=row.name, title=row.title, is_open=not row.keys, mark="", result=result)
 
     def _describe_column(self, entries: list[Entry], *, by_writer: bool) -> Column:
         actor = find_actor(self.cluster, self.journal, entries[0])
@@ -347,6 +358,10 @@ class HistoryBuilder:
             return [], None
         chains = Chains(self.story, {entry: place[1] for entry, (place, _) in homes.items()})
         causes, effects = chains.list_causes(anchor[0]), chains.list_effects(anchor[0])
+        if not (causes or effects or self.browsing.write):
+            # A first write can lead to nothing, as a drain's cordon does, while the next one does.
+            later = (one for one in sorted(homes) if one > anchor[0] and self.story.is_by_user(one))
+            effects = next(filter(None, map(chains.list_effects, later)), [])
         # The chain can also have begun with an undoing.
         answers = (anchor[0], *(cause for cause, _ in causes[-1:]))
         answer = next((one for one in answers if self._find_undone(one, homes)), anchor[0])

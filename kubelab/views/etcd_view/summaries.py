@@ -169,5 +169,14 @@ def _summarize_update(changes: list[Change], *, shows_data: bool) -> str:
     lines = "\n".join(f"{one.path}={' '.join(one.new.split())}" for one in changes)
     for pattern, template in UPDATE_WORDS.items():
         if match := re.search(f"^{pattern}", lines, re.M):
-            return match.expand(template)
+            return _count_finalizers(match.expand(template), changes)
     return ""
+
+
+def _count_finalizers(words: str, changes: list[Change]) -> str:
+    """Count several finalizers, or else removing one of them would seem to remove them all."""
+    if words not in (f"{ADDED}finalizer", f"{REMOVED}finalizer"):
+        return words
+    own = [one for one in changes if one.path.startswith("metadata.finalizers")]
+    count = sum(not (one.new if words.startswith(REMOVED) else one.old) for one in own)
+    return f"{words[0]}{count} finalizers" if count > 1 else words

@@ -9,6 +9,8 @@ import pytest
 
 from kubelab import KubectlError, views
 from kubelab.explain.records.writers import get_request, iter_causes
+from kubelab.views.etcd_view.drawing import draw
+from kubelab.views.etcd_view.grid import Grid
 from tests.support.boots import fork_settled
 from tests.support.tiers import mark_others
 from tests.views.laws.test_etcd import find_change, flatten, read_key
@@ -189,7 +191,52 @@ def test_removing_the_first_of_two_finalizers_shows_only_that_one():
     view = views.etcd(cluster)
     assert [(one["old"], one["new"]) for one in view.frame["fields"]] == [("a.io/a", "")]
     assert [one["text"] for one in view.frame["history"]["cells"]][1:] == [
-        "+finalizer",
+        "+2 finalizers",
         "−finalizer",
     ]
     assert list(find_problems(cluster, view.picture(), view.cursor.event)) == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("replicas", [2, 8])
+def test_a_long_rollout_shows_the_last_write_of_each_row(replicas):
+    cluster = fork_settled(nodes=2)
+    cluster.kubectl(f"create deployment web --image=nginx --replicas={replicas}")
+    cluster.run(20)
+    views.etcd(cluster).note_display()
+    cluster.kubectl("set image deployment web nginx=nginx:1.27")
+    cluster.settle()
+    view = views.etcd(cluster)
+    picture = draw(view.frame, 880)
+    results = {one.facts[0]["value"] for one in picture.pieces if one.key.startswith("result/")}
+    count = "" if replicas == 2 else f"{replicas} "
+    assert results >= {"replicas: 0", f"{count}Ready", f"{count}deleted"}
+    assert list(find_problems(cluster, picture, view.cursor.event)) == []
+
+
+@pytest.mark.slow
+def test_a_drain_has_the_arrows_of_its_first_eviction():
+    cluster = fork_settled(nodes=2)
+    cluster.kubectl("create deployment web --image=nginx --replicas=2")
+    cluster.run(20)
+    views.etcd(cluster).note_display()
+    cluster.kubectl("drain node-2 --ignore-daemonsets")
+    cluster.settle()
+    view = views.etcd(cluster)
+    assert check_arrows(view)
+    history = view.frame["history"]
+    assert history["cells"][history["arrows"][0][0]]["text"] == "Terminating"
+
+
+@pytest.mark.slow
+def test_a_phone_shows_each_write_with_its_cause_after_an_undoing():
+    steps = views.etcd(play("autoscaler/0"), by="chapter").replay()
+    checked = 0
+    for _ in steps.chapters[2:]:
+        history = steps.step().frame["history"]
+        spans = Grid(history, 356, "", has_watch=False).spans
+        for cause, effect in ([history["cells"][at] for at in one] for one in history["arrows"]):
+            if effect["is_current"]:
+                assert {cause["column"], effect["column"]} <= set(spans), effect
+                checked += bool(history["reaction"])
+    assert checked

@@ -7,14 +7,12 @@ from collections.abc import Mapping
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, Obj
 from kubelab.explain.captions import Caption
-from kubelab.explain.chapters.chapter import ENDING, Chapter
-from kubelab.explain.endings.wording import SETTLED
+from kubelab.explain.chapters.chapter import Chapter
 from kubelab.explain.story import Story
 from kubelab.network.addresses import is_address
 from kubelab.network.dns.zone import HEADLESS
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import SECOND
-from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.frames.words import plural
 from kubelab.views.request_parts.records import get_hostname, get_short_name
 from kubelab.views.request_parts.watch_chapters import Update, Watcher, insert_updates
@@ -28,10 +26,6 @@ TOGETHER_NS = SECOND // 10
 def retell(cluster: ClusterLike, story: Story, options: Mapping[str, object]) -> list[Chapter]:
     """Return the story's chapters, each followed by what it does to the records."""
     chapters = story.list_chapters(cluster)
-    is_false_lead = get_journal(cluster).is_false_lead
-    if chapters and chapters[-1].kind == ENDING and is_false_lead and is_false_lead(chapters[-1]):
-        # A task about names does not need what the story is waiting for.
-        chapters = [*chapters[:-1], chapters[-1]._replace(label=SETTLED)]
     updates = _list_updates(cluster, story) if chapters else []
     return insert_updates(cluster, story, chapters, updates, Watcher(ACTOR, describe_updates))
 

@@ -21,6 +21,14 @@ def task(kept_work):
     return learn.challenge("project/pod")
 
 
+@pytest.mark.slow
+def test_an_untouched_task_about_names_is_not_stuck_on_any_tab(kept_work):
+    page = Page(learn.challenge("dns/fewer-queries", tab="dns").view)
+    for tab in ("dns", "map"):
+        page.select("tab", tab)
+        assert page.head["chapters"]["items"][-1][0] == "Settled"
+
+
 def test_a_refused_save_changes_nothing(task):
     before = task.session.folder.read()
     names = ("", "/a", "../a", "shop/.a", "shop", "shop/", f"{POD}/a", "a\nb", "a" * 300)

@@ -7,9 +7,10 @@ from itertools import islice
 from typing import TYPE_CHECKING
 
 from kubelab.explain.chapters.chapter import CHANGE, CHAPTER, ENDING, STATE, STEP, WAIT, Chapter
-from kubelab.explain.endings.wording import describe_cause
+from kubelab.explain.endings.wording import SETTLED, describe_cause
 from kubelab.explain.records.actions import get_action_log, has_changes
 from kubelab.explain.story import Story, get_story
+from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.stepping import cursors, search
@@ -26,8 +27,14 @@ MAX_FOLDED_STOPS = 500
 def retell(view: View, story: Story) -> list[Chapter]:
     """Return the chapters of a story that concern a view."""
     if view.kind.retell:
-        return view.kind.retell(view.cluster, story, view.options)
-    return story.list_chapters(view.cluster)
+        chapters = view.kind.retell(view.cluster, story, view.options)
+    else:
+        chapters = story.list_chapters(view.cluster)
+    is_false_lead = get_journal(view.cluster).is_false_lead
+    if is_false_lead and chapters and chapters[-1].kind == ENDING and is_false_lead(chapters[-1]):
+        # The task does not need what the story is waiting for.
+        return [*chapters[:-1], chapters[-1]._replace(label=SETTLED)]
+    return chapters
 
 
 def tell(view: View, story: Story) -> list[Chapter]:

@@ -588,13 +588,13 @@ class DnsControls:
             ], _parse_name(name)
 
         form = partial(Control, type="form", text="Create")
+        taken = [name_of(one) for one in self.moment.list("Service", self.namespace)]
         fields = (
-            _build_field("name", "Name", "pay"),
+            _build_field("name", "Name", choose_free_name("pay", taken)),
             _build_field("target", "Alias for", "www.example.com"),
         )
-        wanted = _build_field(
-            "name", f"Name in {self.namespace}", self.query["name"].partition(".")[0]
-        )
+        free = choose_free_name(self.query["name"].partition(".")[0], taken)
+        wanted = _build_field("name", f"Name in {self.namespace}", free)
         return (
             self._with_lookup(
                 form("new-service", "A new Service…", fields=(wanted,)),

@@ -93,6 +93,7 @@ from kubelab.views.traffic_view.rule_origin import (
 # The bars count at most this many of the latest responses.
 MAX_RESPONSES = 10_000
 BATCH_SIZE = 100
+NO_URL = "say what to request: enter a URL, such as http://web/"
 
 
 def traffic(
@@ -230,7 +231,7 @@ def start_request(cluster: ClusterLike, options: dict[str, Any]) -> None:
     """Start the request in the client pod, without advancing the simulation."""
     pod, url, protocol = options["pod"], options.get("url"), options["protocol"]
     if url is None:
-        raise Misuse("say what to request: enter a URL, such as http://web/")
+        raise Misuse(NO_URL)
     _, name, node = cluster.whereabouts(pod)
     head = (f"tools/{node}", "you", -cluster.world.seq - 1, pod if name else "", "", EMPTY)
     if protocol == "TCP":
@@ -666,13 +667,18 @@ def build_inputs(view: View, data: dict[str, Any]) -> list[Control]:
     batch = join_command("send_requests", pod, data["url"], BATCH_SIZE)
     # The default name is only a convention, so the field is empty until there is such a pod.
     is_unset = "lacks_pod" in data and pod == f"default/{CLIENT}"
+    run = batch if data["url"] else _ask_for_url
     controls = {
         "pod": Control("pod", "", "text", "" if is_unset else pod, title="From pod"),
         "url": Control("url", "requests", "text", data["url"]),
         # The point of a batch is its totals, so the view stays at the last request.
-        "send": Control("hundred", f"Send {BATCH_SIZE}", run=batch, then=lambda view, _: view),
+        "send": Control("hundred", f"Send {BATCH_SIZE}", run=run, then=lambda view, _: view),
     }
     return [place_control(control, slot, view.width) for slot, control in controls.items()]
+
+
+def _ask_for_url(_: str) -> str:
+    raise Misuse(NO_URL)
 
 
 def apply_input(view: View, name: str, value: str) -> View:

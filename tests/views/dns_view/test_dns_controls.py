@@ -133,6 +133,15 @@ def test_a_lookup_continues_into_its_request(view):
     audit.assert_true(claimed={"lookup", "transmit", "received", "answered"})
 
 
+@pytest.mark.parametrize("name", ["new-service", "external-name"])
+def test_a_form_proposes_a_service_that_does_not_exist(view, name):
+    page = Page(view)
+    for _ in range(2):
+        fields = page.ask("control", name=name, phase="open")["form"]["fields"]
+        assert page.use(name, {one["name"]: one["value"] for one in fields}) == ""
+        page.finish()
+
+
 def test_bad_input_is_refused_and_changes_nothing(view):
     events = len(view.cluster.trace)
     for edit, message in (

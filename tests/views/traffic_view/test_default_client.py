@@ -73,3 +73,8 @@ def test_a_request_to_a_node_port_says_whose_port_it_is():
     assert f"node-1 forwards node port {port} to Service shop" in view.told
     steps = [page.head["sentence"]["text"] for page in iter_steps(view)]
     assert any(f"Service shop has node port {port} on every node" in one for one in steps)
+
+
+def test_a_batch_without_a_url_asks_for_one():
+    with pytest.raises(ValueError, match="enter a URL"):
+        views.traffic(start()).use("hundred")

@@ -15,6 +15,8 @@ REPLY_FIELDS = ("download", "story", "cell", "refusal")
 INTERNAL_ERRORS = re.compile(
     "internal error|did not work|no longer applies|has no (control|input) "
 )
+# A control may refuse, but not because of a name that it has proposed itself.
+WRONG_NAMES = re.compile(r'" (already exists|not found)')
 # These can refuse what the user has entered or drawn. After any other press, an error is a bug.
 COMMANDS_WITH_INPUT = ("act", "stroke", "until")
 
@@ -81,6 +83,8 @@ class Screen:
         for notice in set(self.list_notices()) - set(old_notices):
             is_unexpected = notice.startswith("Error: ") and command not in COMMANDS_WITH_INPUT
             if is_unexpected or INTERNAL_ERRORS.search(notice):
+                return notice
+            if command == "control" and WRONG_NAMES.search(notice):
                 return notice
         if self.reply.get("alert"):
             return self.reply["alert"]

@@ -4,7 +4,10 @@ import os
 
 import pytest
 
+from kubelab.views.core.arguments import Misuse
+from kubelab.views.core.widgets.commands import COMMANDS
 from tests.views.laws.presses import HOSTS, Walk
+from tests.views.laws.screen import list_offers
 
 pytestmark = [
     pytest.mark.native,
@@ -31,6 +34,22 @@ def test_the_links_of_the_dns_picture_work_in_the_workbench(tmp_path):
     presses = Walk("experiment", tmp_path).run(["dns"], ["broken"])
     check(presses, 30)
     assert {("link chain",), ("link hops",)} <= {one.labels for one in presses}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("error", [None, Misuse('pods "client" not found'), KeyError("bug")])
+@pytest.mark.parametrize("command", ["select", "control", "tab", "step"])
+def test_the_law_notices_a_broken_command(command, error, monkeypatch):
+    def handle(live, content):
+        if error:
+            raise error
+        live.refresh()
+
+    screen = HOSTS["tab"]("new")("dns")
+    monkeypatch.setitem(COMMANDS, command, handle)
+    assert screen.press(
+        next(one for one in list_offers(screen) if one.message["command"] == command)
+    )
 
 
 @pytest.mark.sweep

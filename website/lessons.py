@@ -140,11 +140,11 @@ def _locate_lesson(lesson: str) -> tuple[str, str, str]:
 
 
 def mention_live_button(text: str) -> str:
-    """Say how to get a live cluster, in the first sentence of some Markdown that needs one."""
+    """Say how to get a live cluster, before the first sentence of some Markdown that needs one."""
     for sentence in SENTENCE.finditer(text):
         if LIVE_ACTION.search(sentence[0]):
             start = sentence.start()
-            return f"{text[:start]}With **Try it live**, {text[start].lower()}{text[start + 1 :]}"
+            return f"{text[:start]}The next step needs **Try it live**. {text[start:]}"
     return text
 
 

@@ -24,6 +24,6 @@ def test_text_about_an_experiment_mentions_the_live_button_before_any_control(tm
             named = [one for one in verbs if not cell.source[one.end() :].startswith("Step")]
             is_needed = bool(named) and at <= last + 1
             html = page._render_cell(cell, at)
-            assert ("With <strong>Try it live</strong>, " in html) == is_needed, (lesson, at)
+            assert ("needs <strong>Try it live</strong>. " in html) == is_needed, (lesson, at)
             count += is_needed
     assert count > 5

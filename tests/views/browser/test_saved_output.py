@@ -61,7 +61,7 @@ def position(lab):
     return last
 
 
-def check_stills(page, position):
+def check_stills(page, position, *, shows_advice=False):
     page.locator(".kubelab-still img").wait_for()
     page.locator(".kubelab-still pre", has_text=PRINTED).wait_for()
     text = page.inner_text("body")
@@ -69,7 +69,8 @@ def check_stills(page, position):
     # Both cells create their cluster, so running them again would not continue.
     advice = " ".join(page.locator(".kubelab-still > details").all_text_contents())
     assert "To continue, run c.show() in a cell of its own" in advice
-    assert "To start again, run this cell" in advice and "To start again" not in text
+    assert "To start again, run this cell" in advice
+    assert ("To start again" in text) == ("the cluster is gone" in text) == shows_advice
     assert "widget" not in text
     assert "display: none" not in text
 
@@ -86,7 +87,8 @@ def test_reopened_notebook(lab, position, is_trusted):
         assert page.evaluate(f"{first_cell}.trusted") == is_trusted
         if is_trusted:
             page.get_by_text("model not found").nth(1).wait_for(state="attached")
-        check_stills(page, position)
+        # Jupyter removes the style that unfolds the advice from a notebook that it does not trust.
+        check_stills(page, position, shows_advice=is_trusted)
         lab.trouble.clear()
         lab.run_all(page)
         page.locator(".jp-Cell").nth(1).get_by_label("Command line").wait_for()

@@ -222,8 +222,8 @@ class Failure:
             return build_problem(self.subject, Reason.NO_LOCAL_ENDPOINT, title, why)
         # A packet that matches no rule is lost.
         if "lacks_endpoints" in stop or stop.get("verdict") == "lost":
-            if problem := self._explain_missing_port(spec):
-                return problem
+            if missing := self._explain_missing_port(spec):
+                return missing
             return self._explain_stale_rules(f"They lack the endpoints of {self.name}.")
         return None
 

@@ -147,7 +147,7 @@ class CommandStep(NamedTuple):
 
     command: str
 
-    def carry_out(self, cluster: ClusterLike, query: str = "") -> None:
+    def carry_out(self, cluster: ClusterLike, query: str = "") -> Any:
         """Run the line, and raise ValueError if it fails."""
         output = cluster.terminal_session.run(self.command, pause=0)
         if output.status:

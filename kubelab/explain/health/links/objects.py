@@ -16,7 +16,7 @@ from kubelab.api.helpers.links.table import (
     get_pod_path,
     list_references,
 )
-from kubelab.api.objects import Obj, controller_of, key_of, labels_of, namespace_of
+from kubelab.api.objects import Obj, controller_of, get, key_of, labels_of, namespace_of
 from kubelab.explain.health.inference import Stored, is_active
 from kubelab.explain.past import find_object
 
@@ -62,7 +62,7 @@ def iter_references(stored: Stored, kind: str) -> Iterator[Reference]:
     # That a volume is bound to a claim does not mean that anything uses the claim.
     for source in (one for one in dict.fromkeys([*TEMPLATES, *ROWS]) if one != VOLUME):
         for obj in list_kind(stored, source):
-            if source not in TEMPLATES or (controller_of(obj) or {}).get("kind") not in TEMPLATES:
+            if source not in TEMPLATES or get(controller_of(obj), "kind") not in TEMPLATES:
                 yield from (one for one in list_references(obj) if one.kind == kind)
 
 

@@ -208,6 +208,9 @@ def explain_missing_decision(data: dict[str, Any]) -> str:
         return format_missing_pod(data["wanted"], data["alike"], remedy)
     if data["waiting"] and (name := data.get("stand_in")):
         return f"{name} has not found a node for every pod yet."
+    if data["waiting"] and data["waiting"][0]["state"] == "unattended":
+        # A task does not tell why, but Step would bring no decision.
+        return "There is no decision yet."
     if data["waiting"]:
         return "There is no decision yet. Press Step, and the scheduler takes the next pod."
     if app := data["subject"]:

@@ -8,7 +8,7 @@ from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.helpers.origins import was_bound_before_history
 from kubelab.api.objects import EMPTY, Obj, controller_of, get, key_of, uid_of
 from kubelab.explain.captions import Caption
-from kubelab.explain.health.components import describe_unattended
+from kubelab.explain.health.components import describe_unattended, is_unattended
 from kubelab.explain.health.problems import Problems
 from kubelab.explain.index import MAX_SCANNED_EVENTS, index_of
 from kubelab.explain.past import find_object
@@ -49,9 +49,10 @@ def describe_waiting(
         data["outcome"] = list(outcome)
     if waiting and shown.key in ("", waiting[0]["name"]):
         pending = find_object(shown.moment, "Pod", waiting[0]["name"])
-        if pending and (obstacle := describe_unattended(cluster, cursor.event, pending)):
-            data["obstacle"] = data["sentence"] = obstacle
+        if pending and is_unattended(cluster, cursor.event, pending):
             waiting[0]["state"] = "unattended"
+            if obstacle := describe_unattended(cluster, cursor.event, pending):
+                data["obstacle"] = data["sentence"] = obstacle
     if scene.pod is not None:
         spec = constant(scene.pod["spec"]) if shown.is_announced else scene.cite(scene.pod, "spec")
         requests = {

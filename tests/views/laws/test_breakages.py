@@ -12,6 +12,8 @@ from kubelab import views
 from kubelab.explain.chapters.chapter import STEP
 from kubelab.explain.endings.wording import describe_cause
 from kubelab.explain.story import get_story
+from kubelab.learn.packs import packs
+from kubelab.learn.packs.session import PracticeSession
 from kubelab.views.core.frames.choice import find_breakage
 from tests.support.tiers import mark_others
 from tests.views.laws.breakages import BREAKAGES, break_cluster
@@ -148,3 +150,16 @@ def test_where_causes_are_hidden_no_view_says_more_than_the_map(breakage):
         if found := find_breakage(open_view(c, *place).open_tab):
             assert f"{found.title}." == told["what"], place
             assert describe_cause(found.ending) in told["why"] + told.get("details", ""), place
+
+
+@pytest.mark.parametrize("id", ["cka/all-pending", "cka/no-scheduler", "ckad/no-endpoints"])
+def test_in_an_incident_no_tab_names_a_cause_that_the_map_leaves_out(id):
+    c = PracticeSession([packs.resolve_location(id)]).stage.cluster
+    told = c.show().state()["head"]["sentence"]
+    for place in (one for one in PLACES if one[1]):
+        state = open_view(c, *place).open_tab.state()
+        shown = state["head"]["sentence"]["text"] + state["picture"].svg()
+        for cause in ("no scheduler has that name", "scheduler is stopped", "Smallest change"):
+            assert cause not in shown or cause in str(told), place
+        # Hiding the cause must not turn into a promise.
+        assert "takes the next pod" not in shown, place

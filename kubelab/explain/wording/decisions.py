@@ -5,8 +5,10 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from kubelab.api.client.reasons import REASONS, fill_decision
+from kubelab.api.clusterlike import ClusterLike
 from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.control_plane.controllers.narrator import format_controller_subject
+from kubelab.explain.health.controllers import OPERATOR, get_outage
 from kubelab.sim.records.reasons import Decision
 from kubelab.sim.templates import format_subject
 
@@ -40,3 +42,16 @@ def describe_decision(decision: Decision) -> DecisionText:
         fill_decision(text, decision) for text in (row.action, row.detail or row.because)
     )
     return DecisionText(describe_actor(decision.actor), action, reason)
+
+
+def describe_outage(cluster: ClusterLike, event: int, controller: str | None) -> str:
+    """Say why a controller does not run. In a task, the learner has to find that out."""
+    if cluster.history.hides_causes:
+        return ""
+    outage, own = get_outage(cluster, event), f"{OPERATOR}{controller}"
+    if own in cluster.world.components:
+        return f"{describe_actor(own)} is stopped" if outage.affects(own) else ""
+    if not (outage.is_stopped or outage.is_leaderless):
+        return ""
+    state = "is stopped" if outage.is_stopped else "has lost its lease"
+    return f"No built-in controller is running, because the controller manager {state}"

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kubelab.api.clusterlike import SnapshotLike
+from kubelab.explain.health.controllers import MANAGER, OPERATOR
 from kubelab.explain.health.inference import is_deleted
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.readers.milestones import Milestone
@@ -12,19 +13,17 @@ from kubelab.explain.records.holds import describe_hold, find_subject, get_reaso
 from kubelab.explain.records.writers import get_author, get_decision
 from kubelab.explain.sentences import join_sentences, split_title, to_upper
 from kubelab.explain.story import Story, get_story
-from kubelab.explain.wording.decisions import describe_actor
+from kubelab.explain.wording.decisions import describe_actor, describe_outage
 from kubelab.sim.interface.plurals import format_count, join_names
 from kubelab.sim.records.reasons import Hold
 from kubelab.views.controllers_view.chapters import get_results, is_shown
 from kubelab.views.controllers_view.gauges import Slot
-from kubelab.views.controllers_view.loops import MANAGER, OPERATOR, get_outage
 from kubelab.views.controllers_view.totals import list_clauses
 from kubelab.views.controllers_view.wording import NOUNS
 from kubelab.views.controllers_view.work import get_holder
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.frames.account import Account
 from kubelab.views.core.inspection.etcd_journal import REGISTRY
-from kubelab.views.core.spoilers import hides_drawings
 from kubelab.views.core.view import View
 from kubelab.views.etcd_view.names import name_key
 from kubelab.views.etcd_view.own_writes import explain_undoing
@@ -33,27 +32,15 @@ from kubelab.views.etcd_view.story_keys import StoryKeys
 
 def give_account(view: View, cursor: Cursor) -> Account:
     """Lead with what keeps the controllers from working, and otherwise with their work."""
+    if outage := describe_outage(view.cluster, cursor.event, view.options["controller"]):
+        return Account(outage)
     story = get_story(view.cluster, cursor.event)
     return (
-        _describe_outage(view, cursor)
-        or _describe_obstacle(view, story, cursor)
+        _describe_obstacle(view, story, cursor)
         or _describe_work(view, story, cursor)
         or _describe_reply(view, cursor)
         or _describe_rest(view)
     )
-
-
-def _describe_outage(view: View, cursor: Cursor) -> Account | None:
-    outage, chosen = get_outage(view.cluster, cursor.event), view.options["controller"]
-    own = f"{OPERATOR}{chosen}"
-    if hides_drawings(view.cluster):
-        return None
-    if own in view.cluster.world.components:
-        return Account(f"{describe_actor(own)} is stopped") if outage.affects(own) else None
-    if not (outage.is_stopped or outage.is_leaderless):
-        return None
-    state = "is stopped" if outage.is_stopped else "has lost its lease"
-    return Account(f"No built-in controller is running, because the controller manager {state}")
 
 
 def _describe_obstacle(view: View, story: Story, cursor: Cursor) -> Account | None:

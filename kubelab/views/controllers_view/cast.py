@@ -11,6 +11,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.chapters.chapter import CHAPTER, STATE, STEP, WAIT
 from kubelab.explain.endings.comparison import is_system
+from kubelab.explain.health.controllers import OPERATOR
 from kubelab.explain.index import MAX_SCANNED_EVENTS, index_of
 from kubelab.explain.readers.milestones import NEW, OLD, SYSTEM
 from kubelab.explain.records.holds import get_reason, list_holds
@@ -19,11 +20,7 @@ from kubelab.sim.records.reasons import Hold
 from kubelab.views.controllers_view import chapters
 from kubelab.views.controllers_view.chapters import Scene
 from kubelab.views.controllers_view.gauges import Gauges, Slot
-from kubelab.views.controllers_view.loops import (
-    OPERATOR,
-    get_acting_controller,
-    get_reconciling_controller,
-)
+from kubelab.views.controllers_view.loops import get_acting_controller, get_reconciling_controller
 from kubelab.views.controllers_view.rows import Part
 from kubelab.views.controllers_view.work import (
     Work,

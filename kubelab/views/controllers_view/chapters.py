@@ -10,11 +10,11 @@ from weakref import WeakKeyDictionary
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.chapters.chapter import ACTION, CHANGE, ENDING, WAIT, Chapter
 from kubelab.explain.cut import Cut, find_cut
+from kubelab.explain.health.controllers import OPERATOR, Outage, get_outage
 from kubelab.explain.readers.milestones import Milestone
 from kubelab.explain.story import Story
 from kubelab.sim.records.reasons import Hold
 from kubelab.views.controllers_view.gauges import AUTOSCALER, Gauges, Slot, measure_all
-from kubelab.views.controllers_view.loops import OPERATOR, Outage, get_outage
 from kubelab.views.controllers_view.wording import describe_passes
 from kubelab.views.controllers_view.work import (
     Work,

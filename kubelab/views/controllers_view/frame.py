@@ -9,15 +9,13 @@ from typing import TypedDict
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.explain.chapters.chapter import ACTION
+from kubelab.explain.health.controllers import get_outage
 from kubelab.explain.records.writers import get_request
 from kubelab.explain.story import get_story
 from kubelab.sim.trace import Trace
 from kubelab.views.controllers_view import chapters, wording
 from kubelab.views.controllers_view.cast import follow_story
 from kubelab.views.controllers_view.gauges import Slot
-from kubelab.views.controllers_view.loops import (
-    get_outage,
-)
 from kubelab.views.controllers_view.rows import Part, Row, build_row
 from kubelab.views.controllers_view.work import (
     Work,

@@ -9,6 +9,7 @@ from typing import Literal, NamedTuple, TypedDict
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import key_of, owners_of
 from kubelab.control_plane.controllers.narration import ACTORS
+from kubelab.explain.health.controllers import OPERATOR
 from kubelab.explain.readers.milestones import Milestone
 from kubelab.explain.records.holds import fill_hold_text, get_reason
 from kubelab.sim.kernel import Event
@@ -22,7 +23,6 @@ from kubelab.views.controllers_view.gauges import (
     Slot,
     measure_one,
 )
-from kubelab.views.controllers_view.loops import OPERATOR
 from kubelab.views.controllers_view.totals import sum_up
 from kubelab.views.controllers_view.work import Work, get_pod_verb
 from kubelab.views.core.drawing.evidence import (

@@ -7,6 +7,7 @@ from typing import cast
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.control_plane.controllers.narration import ACTORS
+from kubelab.explain.health.controllers import MANAGER, OPERATOR
 from kubelab.views.controllers_view import lanes, loops
 from kubelab.views.controllers_view.account import give_account
 from kubelab.views.controllers_view.chapters import retell
@@ -16,7 +17,6 @@ from kubelab.views.controllers_view.frame import (
     build_frame,
     build_frame_before_step,
 )
-from kubelab.views.controllers_view.loops import OPERATOR
 from kubelab.views.controllers_view.stops import (
     LANDS_NS,
     find_concluding_reconciliation,
@@ -132,5 +132,5 @@ KIND = Kind(
     open_at=focus_on_chapter,
     list_episodes=list_checked_change,
     stepper=ChapterStepper,
-    component=Component((loops.MANAGER, OPERATOR), give_account),
+    component=Component((MANAGER, OPERATOR), give_account),
 )

@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from kubelab.api.client.reasons import IDLE
 from kubelab.explain.chapters.chapter import Chapter
+from kubelab.explain.health.controllers import OPERATOR
 from kubelab.explain.readers.milestones import Milestone
 from kubelab.explain.records.actions import REJECTION_CODES
 from kubelab.explain.records.writers import get_decision, get_request, iter_causes
@@ -16,11 +17,7 @@ from kubelab.sim.records.reason_names import DecisionReason
 from kubelab.sim.records.reasons import Decision, Hold, Subject
 from kubelab.sim.trace import Trace
 from kubelab.views.controllers_view.gauges import COLLECTOR, KINDS, Slot
-from kubelab.views.controllers_view.loops import (
-    OPERATOR,
-    get_reconciling_controller,
-    runs_controllers,
-)
+from kubelab.views.controllers_view.loops import get_reconciling_controller, runs_controllers
 
 # The number of events within which a reconciliation sends its first requests.
 MAX_REQUEST_EVENTS = 400

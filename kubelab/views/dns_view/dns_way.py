@@ -236,6 +236,9 @@ def add_result(picture: Picture, result: str, answers: Sequence[str]) -> None:
         value = answers[0].partition(" ")[2]
         fits = len(answers) == 1 and measure_text(value, 12) <= route.room - 4
         words = value if fits else "answer"
+    if measure_text(words, 12) > route.room:
+        # The headline has the result too, which is better than a word without its middle.
+        return
     ink = "deep-dns" if answers else "deep-alarm"
     body = draw_label(0, 4, words, route.room, size=12, fill=ink, anchor="middle")
     picture.add("result", *route.at, body, facts=(constant(words),))

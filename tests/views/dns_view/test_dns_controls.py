@@ -166,6 +166,15 @@ def test_long_names_are_shown_in_full(view, width):
     assert "x" * 63 in read(view.use("name", "x" * 63).picture(), "query/1").replace(" ", "")
 
 
+@pytest.mark.parametrize("name", ["api", "missing"])
+def test_a_result_is_whole_or_left_out(view, name):
+    view.use("name", name).end()
+    results = set()
+    for view.width in range(340, 900, 20):
+        results.add(read(view.picture(), "result") if view.picture().piece("result") else "")
+    assert len(results) > 1 and not any("…" in one for one in results)
+
+
 @pytest.mark.slow
 def test_a_cluster_ip_answers_without_coredns(view):
     journal = get_journal(view.use("coredns", "0").cluster)

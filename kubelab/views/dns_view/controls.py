@@ -471,13 +471,15 @@ class DnsControls:
         terminal = get_journal(self.view.cluster).get_session() if storing else None
         draft["line"] = " && ".join(abbreviate(one, terminal) for one in (*edits, *storing))
         draft["restarts"] = corefile_editor.RESTART in storing
+        # The picture of a query's hops has no room for Apply.
+        options = {"draft": draft, "expanded": False}
         if commands := [*draft["commands"], *storing]:
             fork = rehearse(self.view.cluster, commands).fork
             query["pod"] = _find_successor(fork, query["pod"])
-            twin = self.view.show_preview(fork, commands, **query, draft=draft)
+            twin = self.view.show_preview(fork, commands, **query, **options)
         else:
             # The resolver takes ndots as an argument, so that the slider needs no new pod.
-            twin = self.view.preview((), 0, **query, draft=draft)
+            twin = self.view.preview((), 0, **query, **options)
         cluster = twin.cluster
         cluster.await_answer(start_lookup(cluster, twin.options))
         twin.player.go_to_present()

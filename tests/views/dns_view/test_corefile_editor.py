@@ -31,6 +31,14 @@ def test_the_manifest_that_is_applied_has_the_corefile_as_a_block():
     assert "  Corefile: |\n    .:53 {\n" in command
 
 
+def test_a_preview_offers_apply_even_if_the_hops_were_open():
+    c = build_cluster()
+    _, page = open_page(c)
+    page.select("link", "hops")
+    assert not page.use("edit-corefile", {"text": add_lines(get_corefile(c), SECOND_NAME)})
+    assert "Apply" in [one["label"] for one in page.head["controls"]["picture"]]
+
+
 def test_a_preview_changes_nothing_and_apply_shows_the_sync_and_the_reload():
     c = build_cluster()
     original, (view, page) = get_corefile(c), open_page(c)

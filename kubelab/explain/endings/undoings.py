@@ -134,7 +134,11 @@ def _find_successor(
     later = (one for one in records if one.create_revision > int(write.detail["revision"]))
     for record in sorted(later, key=lambda one: one.create_revision):
         obj = read_object(cluster, now, record.key.decode("utf-8", "replace"))
-        if obj and controller_of(obj) == owner and not is_deleted(obj):
+        # A DaemonSet's pod has an affinity for its node, and one for another node is no substitute.
+        is_elsewhere = owner.get("kind") == "DaemonSet" and (
+            get(obj, "spec", "affinity") != get(deleted, "spec", "affinity")
+        )
+        if obj and controller_of(obj) == owner and not (is_deleted(obj) or is_elsewhere):
             successor: Record = record
             return successor
     return None

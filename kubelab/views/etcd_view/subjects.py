@@ -289,6 +289,9 @@ def _choose_without_writes(scene: Scene) -> Subject:
     key = find_unchanged_key(story)
     if key and is_visible(key, scene.options):
         writes = scene.journal.list_writes(key, scene.event)
+        if story.kept_fields:
+            # The headline names a write of the user's, which status reports would push out.
+            writes = list(filter(story.is_by_user, writes)) or writes
         return Revisions(None, writes[-MAX_REVISIONS:], True, key)
     return Inventory()
 

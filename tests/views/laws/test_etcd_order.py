@@ -240,3 +240,37 @@ def test_a_phone_shows_each_write_with_its_cause_after_an_undoing():
                 assert {cause["column"], effect["column"]} <= set(spans), effect
                 checked += bool(history["reaction"])
     assert checked
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_wanted", [True, False])
+def test_only_a_pod_on_the_same_node_replaces_that_of_a_daemon_set(is_wanted):
+    cluster = fork_settled(nodes=2)
+    cluster.kubectl("taint node node-2 closed=yes:NoSchedule")
+    cluster.apply(build_workload("DaemonSet"))
+    cluster.settle()
+    if not is_wanted:
+        cluster.kubectl("taint node node-1 closed=yes:NoSchedule")
+    cluster.run(20)
+    views.etcd(cluster).note_display()
+    cluster.kubectl("delete pod --all --wait=false")
+    cluster.kubectl("taint node node-2 closed-")
+    cluster.settle()
+    assert ("has replaced" in views.etcd(cluster).state()["head"]["sentence"]["what"]) == is_wanted
+
+
+@pytest.mark.slow
+def test_an_apply_without_a_change_draws_the_write_that_has_set_the_kept_field():
+    cluster = fork_settled(nodes=2)
+    cluster.apply(build_workload("Deployment"))
+    cluster.settle()
+    cluster.kubectl("set env deployment --all DEBUG=1")
+    cluster.run(30)
+    views.etcd(cluster).note_display()
+    cluster.apply(build_workload("Deployment"))
+    cluster.settle()
+    view = views.etcd(cluster)
+    revision = re.search(r"at revision (\d+)", view.state()["head"]["sentence"]["why"])[1]
+    columns = view.frame["history"]["columns"]
+    assert [one["writer"] for one in columns] == ["You", "You"]
+    assert columns[-1]["name"] == revision

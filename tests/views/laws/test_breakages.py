@@ -116,7 +116,9 @@ def test_every_view_opens_on_what_has_broken(breakage):
         check_last_picture(breakage, open_view(finish(breakage).fork(), *place), place)
 
 
-@pytest.mark.parametrize("breakage", mark_others(BREAKAGES, "sweep", keep=QUICK[1:3]))
+@pytest.mark.parametrize(
+    "breakage", mark_others(BREAKAGES, "sweep", keep=[*QUICK[1:3], "image of api"])
+)
 def test_the_last_step_and_end_say_the_same_about_what_has_broken(breakage):
     for place in PLACES:
         view = open_view(finish(breakage).fork(), *place)

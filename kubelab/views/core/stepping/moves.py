@@ -212,7 +212,9 @@ def _was_awaited(view: View, story: Story) -> bool:
 def can_continue(view: View) -> bool:
     """Check whether Step runs the cluster even after the story's ending."""
     ends_with_story = view.player.button_size.by == BY_CHAPTER or view.follows_story
-    has_more = view.position.has_unfinished_work or view.player.tour.lacks_request
+    # A tab that replays a recorded request sends none of its own.
+    sends_request = view.player.tour.lacks_request and by_stop.starts_request(view)
+    has_more = view.position.has_unfinished_work or sends_request
     return has_more or not ends_with_story
 
 

@@ -170,7 +170,8 @@ def describe_moment(view: View, words: Words) -> Headline:
         headline = headline._replace(cause=caption.why if caption.is_failure else "")
     else:
         headline = _describe_story(view, words, chapter, previous)
-    if account and account.events and view.is_tab and not headline.is_failure:
+    is_own = account and (account.events or account.tells_ending)
+    if is_own and view.is_tab and not headline.is_failure:
         # The map's tab has the details of a success, and this one has enough controls.
         headline = headline._replace(details=None)
     return lead_with(account, headline) if account else headline

@@ -9,6 +9,7 @@ from kubelab.api.helpers.links.labels import Labeled
 from kubelab.api.helpers.links.names import compare_name
 from kubelab.api.helpers.links.record import Grade, Link, Miss
 from kubelab.api.helpers.links.table import (
+    CLAIM,
     ROWS,
     TEMPLATES,
     VOLUME,
@@ -16,7 +17,7 @@ from kubelab.api.helpers.links.table import (
     get_pod_path,
     list_references,
 )
-from kubelab.api.objects import Obj, controller_of, get, key_of, labels_of, namespace_of
+from kubelab.api.objects import Obj, controller_of, get, key_of, labels_of, name_of, namespace_of
 from kubelab.explain.health.inference import Stored, is_active
 from kubelab.explain.past import find_object
 
@@ -62,8 +63,13 @@ def iter_references(stored: Stored, kind: str) -> Iterator[Reference]:
     # That a volume is bound to a claim does not mean that anything uses the claim.
     for source in (one for one in dict.fromkeys([*TEMPLATES, *ROWS]) if one != VOLUME):
         for obj in list_kind(stored, source):
-            if source not in TEMPLATES or get(controller_of(obj), "kind") not in TEMPLATES:
-                yield from (one for one in list_references(obj) if one.kind == kind)
+            owner = get(controller_of(obj), "kind")
+            # The claims that a StatefulSet makes from its templates are named only by its pods.
+            has_own_claims = (kind, owner) == (CLAIM, "StatefulSet")
+            if source not in TEMPLATES or owner not in TEMPLATES or has_own_claims:
+                references = (one for one in list_references(obj) if one.kind == kind)
+                suffix = f"-{name_of(obj)}" * has_own_claims
+                yield from (one for one in references if one.name.endswith(suffix))
 
 
 def find_name_miss(stored: Stored, reference: Reference) -> Miss | None:

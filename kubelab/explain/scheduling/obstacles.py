@@ -30,7 +30,6 @@ from kubelab.explain.readers.rejections import (
     FAULTS,
     HOSTNAME,
     NODE_FILTERS,
-    NODE_STATE,
     Record,
     describe_fault,
     describe_no_fit,
@@ -234,7 +233,6 @@ def _describe_briefly(obstacle: Obstacle, rejection: Record) -> str:
         further = [one for one in factors if one.key != rejection["taint"]["key"]]
         taints = dict.fromkeys(map(format_taint, further))
         fault += _describe_node_state(obstacle, rejection["taint"]["key"])
-        fault += _describe_near_toleration(pod, rejection["taint"]["key"])
         return f"{fault}, as well as {join_names(taints)}" if taints else fault
     if plugin == "NodeAffinity":
         further = [one for one in factors if one.key not in ("", rejection.get("key"))]
@@ -257,17 +255,6 @@ def _describe_briefly(obstacle: Obstacle, rejection: Record) -> str:
         return f"{fault} ({rejection['wants'].replace('__', ' or ')})"
     is_told = plugin in FAULTS or "held_claim" in rejection
     return fault if is_told else f"{fault} ({format_reasons(rejection['reasons'])})"
-
-
-def _describe_near_toleration(pod: PodInfo, key: str) -> str:
-    """Show the pod's tolerations of a taint's key, which have another value or effect."""
-    # Admission adds tolerations for a node's state, and those are no mistake of the user's.
-    near = [one for one in pod.tolerations if one.key == key and not key.startswith(NODE_STATE)]
-    names = [
-        f"{shorten_key(key)}{f'={one.value}' * (one.operator != 'Exists')}:{one.effect}".rstrip(":")
-        for one in near
-    ]
-    return f" (the pod tolerates only {join_names(names)})" if names else ""
 
 
 def _describe_node_state(obstacle: Obstacle, taint: str) -> str:

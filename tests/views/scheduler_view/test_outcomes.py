@@ -297,7 +297,7 @@ def test_a_toleration_with_another_value_is_shown_and_a_right_one_does_not_attra
     assert "only allows the pod on node-1" in step.frame["surprise"]["text"]
     wrong = cast.pod("wrong", tolerations=[{"key": "team", "value": "web"}])
     step = show(c, "cordon node-2 node-3", wrong)
-    assert "team=ml:NoSchedule (the pod tolerates only team=web)" in step.words
+    assert "tolerates team=web, and node-1 has the taint team=ml:NoSchedule" in step.words
 
 
 @pytest.mark.parametrize("is_default", [False, True])

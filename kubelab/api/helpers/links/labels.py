@@ -187,23 +187,30 @@ def compare_topology_key(wanted: End, nodes: Sequence[Obj]) -> Miss | None:
 
 
 def compare_tolerations(owner: Obj, node: Obj, taint: Taint, index: int) -> Miss | None:
-    """Return the toleration of a pod or a workload that misses a taint by one field."""
+    """Return the toleration of a pod or a workload that has or nearly has a taint's key."""
+    # Such a taint stands for the node's condition, and admission adds tolerations for some.
+    if taint.key.startswith("node.kubernetes.io/"):
+        return None
     path = get_pod_path(owner, "spec", "tolerations")
     misses = []
     for at, toleration in enumerate(parse_tolerations(get(owner, *path))):
         fields = list(_iter_differing_fields(toleration, taint))
-        if len(fields) != 1:
+        if not fields or (fields[1:] and "key" in fields):
             continue
         field = fields[0]
         own, other = getattr(toleration, field), getattr(taint, field)
         is_slip = field == "effect" or is_near(own, other) or "" in (own, other)
+        is_slip = is_slip and not fields[1:]
         if field == "key" and not is_slip:
             continue
         beside = {} if field == "key" else {"key": taint.key}
         wanted = End(owner, (*path, at, field), own or None, _format_taint(toleration), beside)
         found = End(node, ("spec", "taints", index, field), other, _format_taint(taint), beside)
         if is_slip:
-            wanted, found = wanted.with_patch_to(other), found.with_patch_to(own)
+            wanted = wanted.with_patch_to(other)
+            # A changed NoExecute taint would evict the pods that run on the node.
+            if "NoExecute" not in (taint.effect, toleration.effect):
+                found = found.with_patch_to(own)
         misses.append(Miss(Link.TAINT, wanted, found, Grade.LIKELY if is_slip else Grade.FACT))
     return choose_nearest(misses)
 

@@ -93,7 +93,10 @@ def _build_mend(stored: Stored, miss: Miss, end: End, other: End) -> Mend | None
     is_immutable = any(step in IMMUTABLE.get(kind, ()) for step in end.path)
     if not is_immutable:
         commands = [f"kubectl patch {_format_target(obj)} {_format_patch(end.patch)}"]
-        return Mend(label, f"{text}.", (*commands, *_iter_stuck_pods(stored, obj, end)))
+        stuck = list(_iter_stuck_pods(stored, obj, end))
+        if stuck and kind == "CronJob":
+            text += f", and delete its stuck {'Jobs' if stuck[1:] else 'Job'}"
+        return Mend(label, f"{text}.", (*commands, *stuck))
     if _holds_data(obj):
         return None
     commands = [_build_pipeline(obj, end.patch, "replace --force")]
@@ -114,6 +117,9 @@ def _describe_change(miss: Miss, end: End, other: End) -> tuple[str, str]:
     if miss.link is Link.RULE and isinstance(end.value, list):
         added = format_value(other.value)
         return f"Add {added}", f"Add {added} to the {end.path[-1]} of {who}"
+    if miss.link is Link.ROUTE:
+        # The request is newer than any object, so the slip may well be in what was typed.
+        return f"Change it to {new}", f"Request {old} instead, or change it to {new} in {who}"
     if isinstance(step.get("value"), dict):
         new = format_value(other.value)
     if end.value is None:
@@ -129,7 +135,8 @@ def _holds_data(obj: Obj) -> bool:
         return bool(policy == "Delete")
     if obj["kind"] == "Pod":
         # Once a container has run, it may have written to an emptyDir.
-        statuses = get(obj, "status", "containerStatuses", default=())
+        fields = ("initContainerStatuses", "containerStatuses")
+        statuses = [one for field in fields for one in get(obj, "status", field, default=())]
         volumes = get(obj, "spec", "volumes", default=())
         has_disk = any("emptyDir" in one or "ephemeral" in one for one in volumes)
         return has_disk and any(one.get("containerID") for one in statuses)
@@ -139,10 +146,18 @@ def _holds_data(obj: Obj) -> bool:
 def _iter_stuck_pods(stored: Stored, obj: Obj, end: End) -> Iterator[str]:
     """Delete the pods that a changed template does not reach, because they never became Ready."""
     has_rollout = obj["kind"] in ("Deployment", "DaemonSet")
-    if obj["kind"] in TEMPLATES and "template" in end.path and not has_rollout:
-        for pod in stored.list_pods(obj):
-            if not is_ready(pod):
-                yield f"kubectl delete {_format_target(pod)}"
+    if obj["kind"] not in TEMPLATES or "template" not in end.path or has_rollout:
+        return
+    if obj["kind"] == "CronJob":
+        # A Job keeps the old template, and would only create the same pod again.
+        for job in stored.list_owned(obj):
+            phases = {get(pod, "status", "phase") for pod in stored.list_pods(job)}
+            if phases == {"Pending"}:
+                yield f"kubectl delete {_format_target(job)}"
+        return
+    for pod in stored.list_pods(obj):
+        if not is_ready(pod):
+            yield f"kubectl delete {_format_target(pod)}"
 
 
 def _iter_template_change(stored: Stored, owner: Obj, replace: str) -> Iterator[str]:

@@ -20,7 +20,7 @@ from kubelab.explain.endings.stalls import list_stalls
 from kubelab.explain.endings.storage import list_data_effects
 from kubelab.explain.endings.traffic import EndpointHistory, is_own_outage, split_traffic
 from kubelab.explain.endings.wording import MAX_LISTED
-from kubelab.explain.health.links.mends import find_mend
+from kubelab.explain.health.links.mends import Mend, find_mend
 from kubelab.explain.health.problems import Problem, RootCause
 from kubelab.explain.readers.milestones import Milestone
 from kubelab.explain.records.namesakes import find_homes
@@ -58,6 +58,7 @@ class EndingBuilder:
         self._probed: object = None
         self._clients = Clients()
         self._helpful: dict[RootCause, bool] = {}
+        self._refused: dict[tuple[str, ...], bool] = {}
 
     def build(
         self, cluster: ClusterLike, milestones: Sequence[Milestone], repeated: Milestone | None
@@ -118,7 +119,8 @@ class EndingBuilder:
             replaces_partition=components.has_replaced_partition(story),
         )
         if miss := find_ending_miss(story, ending):
-            ending = ending._replace(miss=miss, mend=find_mend(story.now.problems, miss))
+            mend = find_mend(story.now.problems, miss)
+            ending = ending._replace(miss=miss, mend=mend and self._try_mend(cluster, mend))
         return ending._replace(has_remedy=self._try_remedy(cluster, ending))
 
     def _probe(self, story: Comparison, new_faults: list[Problem], *, is_repair: bool) -> Clients:
@@ -132,6 +134,11 @@ class EndingBuilder:
             prober = Prober(story, new_faults, is_repair=is_repair)
             self._probed, self._clients = inputs, prober.test()
         return self._clients
+
+    def _try_mend(self, cluster: ClusterLike, mend: Mend) -> Mend | None:
+        if mend.commands not in self._refused:
+            self._refused[mend.commands] = remedies.is_refused(cluster, mend)
+        return None if self._refused[mend.commands] else mend
 
     def _try_remedy(self, cluster: ClusterLike, ending: Ending) -> bool:
         problem = ending.headline.problem

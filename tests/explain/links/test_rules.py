@@ -5,7 +5,11 @@ import json
 import pytest
 
 from kubelab import views
+from kubelab.addons.ingress import nginx
+from kubelab.api.helpers.links.labels import compare_tolerations
 from kubelab.api.helpers.links.nearness import is_near
+from kubelab.api.helpers.tolerations import parse_taints
+from kubelab.explain.story import get_story
 from kubelab.views.dashboard_view.attention import list_problems
 from tests.support.boots import fork_settled
 from tests.support.endings import tell_ending
@@ -88,3 +92,105 @@ def test_every_place_has_the_candidate_except_in_a_task(in_task):
     for text in (ending, attention, scheduler, c.diagnose("app").text()):
         assert ("node-1 has disk=sdd" in text) is not in_task, text
     assert ("link/sign" in view.picture().keys) is not in_task
+
+
+DATABASE = """
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: db, namespace: shop}
+spec:
+  selector: {matchLabels: {app: db}}
+  template:
+    metadata: {labels: {app: db}}
+    spec: {containers: [{name: db, image: nginx}]}
+  volumeClaimTemplates:
+  - metadata: {name: data}
+    spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
+"""
+REPORT = """
+apiVersion: batch/v1
+kind: CronJob
+metadata: {name: report}
+spec:
+  schedule: "* * * * *"
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      template:
+        spec:
+          restartPolicy: Never
+          containers:
+          - {name: app, image: busybox, command: ["true"], envFrom: [{secretRef: {name: credz}}]}
+"""
+
+
+def get_mend(c):
+    return get_story(c, len(c.trace)).list_chapters(c)[-1].ending.mend
+
+
+def test_the_claim_of_a_statefulset_is_in_use():
+    c = fork_settled(nodes=1)
+    c.kubectl("create namespace shop")
+    c.apply(DATABASE)
+    c.settle()
+
+    def mount(claim):
+        return run_pod(volumes=[{"name": "a", "persistentVolumeClaim": {"claimName": claim}}])
+
+    assert "only in shop" in tell_ending(c, mount("data-db-0"))
+    assert get_mend(c) is None
+    text = tell_ending(c, f"{mount('photos')} -n shop")
+    assert "photos does not exist" in text and "nothing uses" not in text
+
+
+def test_the_remedy_for_a_cronjob_replaces_its_stuck_job():
+    c = fork_settled(nodes=1)
+    c.kubectl("create secret generic creds")
+    c.apply(REPORT)
+    c.run(70)
+    remedy = c.diagnose("cronjob/report").parts[0].parts[0].remedies[0]
+    assert remedy.words.endswith("in CronJob report, and delete its stuck Job")
+    remedy(c)
+    c.run(70)
+    assert "Succeeded" in {one["status"]["phase"] for one in c.list("Pod", "default")}
+
+
+@pytest.mark.parametrize(("effect", "value"), [("NoSchedule", "ml"), ("NoExecute", "ML")])
+def test_a_remedy_evicts_no_pod(effect, value):
+    c = fork_settled(nodes=1)
+    pod = run_pod(tolerations=[{"key": "team", "value": "ml", "effect": "NoExecute"}])
+    taint = f"kubectl taint node node-1 team={value}:{effect}"
+    tell_ending(c, taint, pod, "kubectl label node node-1 changed=last")
+    assert c.scheduler.remedies("app")[0].words.endswith("in pod app, which recreates the pod")
+
+
+def test_a_default_toleration_is_no_slip():
+    key = "node.kubernetes.io/not-ready"
+    toleration = {"key": key, "operator": "Exists", "effect": "NoExecute"}
+    pod = {"kind": "Pod", "spec": {"tolerations": [toleration]}}
+    node = {"kind": "Node", "spec": {"taints": [{"key": key, "effect": "NoSchedule"}]}}
+    assert compare_tolerations(pod, node, parse_taints(node["spec"]["taints"])[0], 0) is None
+
+
+@pytest.mark.parametrize("quota", [2, 3])
+def test_an_ending_offers_no_remedy_that_the_cluster_refuses(quota):
+    c = fork_settled(nodes=1)
+    container = {"name": "app", "image": "nginx", "envFrom": [{"configMapRef": {"name": "colors"}}]}
+    text = tell_ending(
+        c,
+        f"kubectl create quota few --hard=configmaps={quota}",
+        run_pod(containers=[container]),
+        "kubectl create configmap colours",
+    )
+    assert "ConfigMap colours" in text
+    assert ("Copy ConfigMap colours" in text) is (quota == 3)
+    assert len(c.list("ConfigMap", "default")) == 2
+
+
+def test_an_unknown_host_leads_to_the_nearest_ingress():
+    c = fork_settled(nodes=1)
+    c.apply(nginx.MANIFEST)
+    c.settle()
+    c.kubectl("create ingress web --class=nginx --rule=shop.local/*=web:80")
+    text = tell_ending(c, "curl http://shpo.local")
+    assert "Request shop.local instead, or change it to shpo.local in Ingress web." in text

@@ -89,7 +89,8 @@ def describe_pod(cluster: ClusterLike, pod: str, event: int) -> Account:
     restart = find_restart(own)
     fact = restart[0] if restart else find_result(None, App(stored, [stored], None))
     title = to_upper(describe_fact(fact, subject))
-    if ending and ending.subject == subject and ending.headline.rank is Rank.APP:
+    is_own = ending and (ending.subject == subject or (restart and fact in ending.headline.facts))
+    if ending and is_own and ending.headline.rank is Rank.APP:
         # The story ends with this pod's result, so only the ending's reason is new.
         return Account(title, write_ending(ending).why, events, tells_ending=True)
     return Account(title, events=events)

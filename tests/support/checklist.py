@@ -10,7 +10,8 @@ from kubelab.views.core.controls.pauses import TYPING_SECONDS
 MAX_WORDS = 50
 # Times and counts, which a command does not print, or which differ between two runs.
 VOLATILE = re.compile(
-    r"after \d+ m\w+|\d+ of \d+ requests|\d+ (Pending )?(pod|node|line|job)s?\b|after `skip \w+`"
+    r"after \d+ m\w+|\d+ of \d+ requests|\d+ (Pending )?(pods?|nodes?|lines?|jobs?|quer(y|ies))\b"
+    r"|after `skip \w+`"
 )
 
 
@@ -49,6 +50,8 @@ def assert_counts_match(saw, output):
         assert sum(node in row.split() for row in rows) >= int(count), output
     if jobs := re.match(r"(\d+) jobs?\b", saw):
         assert len(rows) == int(jobs[1]), output
+    if queries := re.match(r"(\d+) quer(?:y|ies)\b", saw):
+        assert len(output.splitlines()) == int(queries[1]), output
 
 
 def list_values(saw):

@@ -511,7 +511,8 @@ REASONS: dict[str, Reason] = {
     DecisionReason.AUTOSCALE_STABILIZED: Reason(
         "resize to {size}",
         "scales the target of HPA {key} from {current} to {desired}",
-        "the highest recommendation in its stabilization window is {steadied}",
+        "its stabilization window holds a higher recommendation",
+        detail="{rule}",
     ),
     DecisionReason.AUTOSCALE_DOWN: Reason(
         "resize to {size}",

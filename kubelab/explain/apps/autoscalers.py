@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable
+from collections.abc import Container, Iterable, Iterator
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
@@ -35,11 +35,16 @@ def get_target(scaler: Obj) -> Subject:
 
 
 def find_last_check(cluster: ClusterLike, scaler: Obj, moment: int) -> Check | None:
-    number = index_of(cluster, READING_KEY, _get_autoscaler_uid).find_last(uid_of(scaler), moment)
-    if not number:
-        return None
-    event, target = cluster.trace[number - 1], get_target(scaler)
-    return Check(get_subject(scaler), target, event, Reading(**event.detail[READING_KEY]))
+    return next(iter_checks_backward(cluster, scaler, moment), None)
+
+
+def iter_checks_backward(cluster: ClusterLike, scaler: Obj, moment: int) -> Iterator[Check]:
+    """Yield an autoscaler's checks up to an event, the latest first."""
+    index = index_of(cluster, READING_KEY, _get_autoscaler_uid)
+    autoscaler, target = get_subject(scaler), get_target(scaler)
+    for number in index.iter_backward(uid_of(scaler), moment):
+        event = cluster.trace[number - 1]
+        yield Check(autoscaler, target, event, Reading(**event.detail[READING_KEY]))
 
 
 def list_own_checks(

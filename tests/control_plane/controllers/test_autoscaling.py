@@ -84,12 +84,12 @@ def test_unready_pods_count_as_idle_when_scaling_up() -> None:
 def test_scale_down_is_stabilized_for_five_minutes() -> None:
     steps, now = ScalingHistory(((0, 5),)), 0
     for now in range(15, 300, 15):
-        assert stabilize_recommendation(steps, now * SECOND, 5, 1, None) == (
+        assert stabilize_recommendation(steps, now * SECOND, 5, 1, None)[:2] == (
             5,
             "ScaleDownStabilized",
         )
         steps = record_recommendation(steps, now * SECOND, 1, None)
-    assert stabilize_recommendation(steps, 301 * SECOND, 5, 1, None) == (1, "ReadyForNewScale")
+    assert stabilize_recommendation(steps, 301 * SECOND, 5, 1, None)[:2] == (1, "ReadyForNewScale")
 
 
 def test_policies_limit_the_change_per_period() -> None:
@@ -121,8 +121,20 @@ def test_disabled_policy_prevents_scale_down() -> None:
 def test_scale_up_has_its_own_stabilization_window() -> None:
     behavior = freeze({"scaleUp": {"stabilizationWindowSeconds": 60}})
     steps = ScalingHistory(((0, 2), (15 * SECOND, 3)))
-    assert stabilize_recommendation(steps, 30 * SECOND, 2, 9, behavior) == (2, "ScaleUpStabilized")
-    assert stabilize_recommendation(steps, 70 * SECOND, 2, 9, behavior) == (3, "ScaleUpStabilized")
-    assert stabilize_recommendation(steps, 80 * SECOND, 2, 9, behavior) == (9, "ReadyForNewScale")
+    assert stabilize_recommendation(steps, 30 * SECOND, 2, 9, behavior)[:2] == (
+        2,
+        "ScaleUpStabilized",
+    )
+    assert stabilize_recommendation(steps, 70 * SECOND, 2, 9, behavior)[:2] == (
+        3,
+        "ScaleUpStabilized",
+    )
+    assert stabilize_recommendation(steps, 80 * SECOND, 2, 9, behavior)[:2] == (
+        9,
+        "ReadyForNewScale",
+    )
     # An earlier, lower recommendation prevents scaling up, but does not cause scaling down.
-    assert stabilize_recommendation(steps, 30 * SECOND, 5, 9, behavior) == (5, "ScaleUpStabilized")
+    assert stabilize_recommendation(steps, 30 * SECOND, 5, 9, behavior)[:2] == (
+        5,
+        "ScaleUpStabilized",
+    )

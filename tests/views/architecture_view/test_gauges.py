@@ -83,6 +83,6 @@ def test_the_reason_for_scaling_begins_with_the_figure_that_kubectl_shows():
     assert c.run_until(lambda c: c.get("deployment/web")["spec"]["replicas"] > 3)
     c.run(1)
     assert "90%/30%" in c.kubectl("get hpa")
-    reason = "of 2 pods averaged 90% of the request (60% with 1 unmeasured pod counted as idle)"
+    reason = "of 2 pods averaged 90% of the request (60% with 1 unmeasured pod counted as 0%)"
     check = next(one for one in c.trace if "autoscaler_reading" in one.detail)
     assert reason in check.detail["decision_record"]["values"]["rule"]

@@ -230,7 +230,7 @@ def test_a_scale_up_from_an_earlier_recommendation_names_that_cause(later):
     c.run(60)
     (resize,) = [event for event in c.trace if event.detail.get("act") == "resize to 6"]
     assert c.tell(resize).endswith(
-        "from 4 to 6 because the highest recommendation in its stabilization window is 6."
+        "from 4 to 6 because its stabilization window holds a higher recommendation."
     )
 
 

@@ -106,11 +106,11 @@ class HorizontalController(Controller):
         return next((one for one in served if (one.group, one.kind) == (group, name)), None)
 
     def _note_reading(self, scaler: Obj, reading: Reading) -> None:
-        """Record the result of a check. An empty reading says that the last one no longer holds."""
+        """Record the result of a check, even of one that has failed."""
         self.process.note(**{READING_KEY: reading._replace(uid=uid_of(scaler))._asdict()})
 
     def _report_failed_get_scale(self, scaler: Obj, text: str) -> None:
-        self._note_reading(scaler, Reading())
+        self._note_reading(scaler, Reading(error=text))
         self.decide("lack-scale-target")
         self.recorder.event(scaler, "Warning", "FailedGetScale", text)
         self.hold(Reason.NO_METRICS, message=text)
@@ -133,8 +133,8 @@ class HorizontalController(Controller):
         if key not in self.steps:
             self.steps[key] = ScalingHistory(((self.process.now, current),))
         if current == 0 and min_replicas:
-            self._note_reading(scaler, Reading())
             text = "scaling is disabled since the replica count of the target is zero"
+            self._note_reading(scaler, Reading(error=text))
             status = {"currentReplicas": 0, "desiredReplicas": 0, "currentMetrics": None}
             self._update_status_if_needed(
                 scaler,
@@ -144,14 +144,16 @@ class HorizontalController(Controller):
             )
         elif current > max_replicas:
             reason = "Current number of replicas above Spec.MaxReplicas"
-            self._note_reading(scaler, Reading(desired=max_replicas, limit="TooManyReplicas"))
-            self._rescale(scaler, scale, path, max_replicas, reason)
+            reading = _read_bound(current, max_replicas, "TooManyReplicas")
+            self._note_reading(scaler, reading)
+            self._rescale(scaler, scale, path, reading, reason)
         elif current < min_replicas:
             reason = "Current number of replicas below Spec.MinReplicas"
-            self._note_reading(scaler, Reading(desired=min_replicas, limit="TooFewReplicas"))
-            self._rescale(scaler, scale, path, min_replicas, reason)
+            reading = _read_bound(current, min_replicas, "TooFewReplicas")
+            self._note_reading(scaler, reading)
+            self._rescale(scaler, scale, path, reading, reason)
         elif not self._validate_selector(scaler, scale):
-            self._note_reading(scaler, Reading())
+            return True
         elif any(
             metric.get("type") in RESOURCE_METRIC_TYPES for metric in spec.get("metrics") or NOTHING
         ):
@@ -195,6 +197,7 @@ class HorizontalController(Controller):
     def _report_invalid_selector(
         self, scaler: Obj, scale: Obj, reason: str, why: str, condition_message: str, text: str
     ) -> None:
+        self._note_reading(scaler, Reading(error=text))
         self.hold(Reason.NO_METRICS, message=text)
         self.note(why=text)
         self.decide("reject-selector")
@@ -303,7 +306,7 @@ class HorizontalController(Controller):
     def _report_failed_metrics(
         self, scaler: Obj, status: dict[str, Any], error: MetricError, failed: int
     ) -> None:
-        self._note_reading(scaler, error.reading)
+        self._note_reading(scaler, error.reading._replace(error=error.text))
         self.decide("lack-metrics", message=error.text)
         message = (
             f"invalid metrics ({failed} invalid out of {len(status['currentMetrics'])}), first "
@@ -328,7 +331,7 @@ class HorizontalController(Controller):
         """Stabilize and limit the proposed replica count, and rescale if it has changed."""
         key, now, spec = key_of(scaler), self.process.now, scaler["spec"]
         current, behavior, steps = status["currentReplicas"], spec.get("behavior"), self.steps[key]
-        steady, why = stabilization.stabilize_recommendation(
+        steady, why, seconds, recent = stabilization.stabilize_recommendation(
             steps, now, current, best.size, behavior
         )
         self.steps[key] = stabilization.record_recommendation(steps, now, best.size, behavior)
@@ -337,24 +340,30 @@ class HorizontalController(Controller):
             current, steady, limits, behavior, steps, now
         )
         if why == "ScaleDownStabilized" and desired == current > limits.least:
-            window = stabilization.get_scaling_rules(behavior, "scaleDown")
             last_ns = max((ns for ns, size in steps.recommended if size >= current), default=now)
             due_ns = self.queue.delayed.get(key, (now,))[0]
             # A recommendation is recorded a moment after its check began.
             delay_ns = (now - due_ns) % round(PERIOD_SECONDS * SECOND)
-            end_ns = last_ns + window["stabilizationWindowSeconds"] * SECOND - delay_ns
+            end_ns = last_ns + seconds * SECOND - delay_ns
             # Without `behavior`, a recommendation still counts at the very end of the window.
             end_ns += 0 if behavior else 1
             until_ns = round_up_to_tick(due_ns, PERIOD_SECONDS, end_ns)
             sizes = {"current": current, "proposed": max(best.size, limits.least)}
             if best.size < current:
-                seconds = window["stabilizationWindowSeconds"]
                 self.hold(Reason.STABILIZATION, until_ns=until_ns, seconds=seconds, **sizes)
         able = build_condition("AbleToScale", why)
         bounded = build_condition("ScalingLimited", bound, str(desired != steady))
-        self.note(desired=desired, current=current, act="—", proposed=best.size, steadied=steady)
-        limit = _find_limit(best.size, desired, limits, why if desired == steady else bound)
-        reading = best.reading._replace(desired=desired, limit=limit)
+        self.note(desired=desired, current=current, act="—", proposed=best.size)
+        reading = best.reading._replace(
+            rivals=len(status["currentMetrics"]) - 1,
+            current=current,
+            window=seconds,
+            recent=recent,
+            stabilized=steady,
+            bound="" if desired == steady else bound,
+            desired=desired,
+            limit=_find_limit(best.size, desired, limits, why if desired == steady else bound),
+        )
         self._note_reading(scaler, reading)
         if desired == current:
             self._update_status_if_needed(
@@ -364,33 +373,29 @@ class HorizontalController(Controller):
         reason = BELOW_TARGET if best.size < current else ""
         if best.size > current:
             reason = f"{best.name} above target"
-        self._rescale(
-            scaler, scale, path, desired, reason, status, active, bounded, rule=reading.describe()
-        )
+        self._rescale(scaler, scale, path, reading, reason, status, active, bounded)
 
     def _rescale(
         self,
         scaler: Obj,
         scale: Obj,
         path: str,
-        size: int,
+        reading: Reading,
         reason: str,
         status: dict[str, Any] | None = None,
         *new_conditions: Condition,
-        rule: str = "",
     ) -> None:
-        before = get(scale, "spec", "replicas", default=0)
+        before, size = reading.current, reading.desired
+        assert size is not None
         self.note(desired=size, current=before, why=reason)
-        if self.process.world.detail.get("proposed", size) <= before < size:
+        if reading.metric and reading.proposed <= before < size:
             # An earlier recommendation still calls for more pods, although the metrics do not.
-            self.decide(DecisionReason.AUTOSCALE_STABILIZED, size=size)
+            name = DecisionReason.AUTOSCALE_STABILIZED
+        elif reason == BELOW_TARGET:
+            name = DecisionReason.AUTOSCALE_DOWN
         else:
-            name = (
-                DecisionReason.AUTOSCALE_DOWN
-                if reason == BELOW_TARGET
-                else DecisionReason.AUTOSCALE
-            )
-            self.decide(name, size=size, rule=rule or reason)
+            name = DecisionReason.AUTOSCALE
+        self.decide(name, size=size, rule=reading.describe())
         body = with_(scale, ("spec", "replicas"), size)
         # No metrics were read if the replica count was out of bounds.
         read = status or {"currentMetrics": None}
@@ -476,6 +481,11 @@ SUCCEEDED_GET_SCALE = (
     "SucceededGetScale",
     "the HPA controller was able to get the target's current scale",
 )
+
+
+def _read_bound(current: int, desired: int, bound: str) -> Reading:
+    """Return the check of a target that is outside its bounds, for which no metric is read."""
+    return Reading(current=current, bound=bound, desired=desired, limit=bound)
 
 
 def _find_limit(proposed: int, desired: int, limits: ReplicaLimits, reason: str) -> str:

@@ -243,6 +243,7 @@ def _read_pods(
         scene.current, target, uses, scene.tolerance
     )
     measured = replica_calculator.get_pods_with_metrics(uses)
+    assumed, ratio = counted[len(measured) :], target.calculate_usage_ratio(counted)
     return Reading(
         metric=name,
         is_percent=target.percent,
@@ -250,9 +251,12 @@ def _read_pods(
         pods={pod.name: target.calculate_current_usage([pod]) for pod in measured},
         usage=target.calculate_current_usage(counted),
         counted=len(counted),
-        assumed=len(counted) - len(measured),
+        assumed=len(assumed),
+        assumed_usage=target.calculate_current_usage(assumed),
         measured=target.calculate_current_usage(measured),
+        tolerance=scene.tolerance.get_side(ratio),
         is_tolerated=size is None,
+        is_uncertain=size is None and not scene.tolerance.is_within(ratio),
         proposed=scene.current if size is None else size,
     )
 
@@ -326,16 +330,16 @@ def _compute_replicas_for_total(
     if target_spec.get("averageValue") is not None:
         target, size = quantity.milli_value(target_spec["averageValue"]), scene.observed
         average = math.ceil(value / (size or 1))
-        reading = Reading(metric=name, target=target, usage=average, counted=size)
+        reading = _read_value(name, average, target, size, scene)._replace(total=value)
         current = Obj(averageValue=_format_milli(average))
         if size and scene.tolerance.is_within(value / (target * size)):
             return reading._replace(proposed=size, is_tolerated=True), current
         return reading._replace(proposed=math.ceil(value / target)), current
     target = quantity.milli_value(target_spec["value"])
     current, ratio = Obj(value=_format_milli(value)), value / target
-    reading = Reading(metric=name, target=target, usage=value, counted=scene.current)
+    reading = _read_value(name, value, target, scene.current, scene)
     if not scene.current:
-        return reading._replace(proposed=math.ceil(ratio)), current
+        return reading._replace(proposed=math.ceil(ratio), total=value), current
     if scene.tolerance.is_within(ratio):
         return reading._replace(proposed=scene.current, is_tolerated=True), current
     if not scene.pods:
@@ -343,6 +347,13 @@ def _compute_replicas_for_total(
         raise MetricError(failure[0], f"unable to calculate ready pods: {text}", failure[1])
     ready = [pod for pod in scene.pods if get_pod_phase(pod) == "Running" and is_ready(pod)]
     return reading._replace(proposed=math.ceil(ratio * len(ready)), counted=len(ready)), current
+
+
+def _read_value(name: str, usage: int, target: int, pods: int, scene: MetricContext) -> Reading:
+    tolerance = scene.tolerance.get_side(usage / target)
+    return Reading(
+        metric=name, target=target, measured=usage, usage=usage, counted=pods, tolerance=tolerance
+    )
 
 
 def _format_milli(milli: int) -> str:

@@ -26,6 +26,10 @@ class Tolerance(NamedTuple):
         """Check whether a usage ratio is within the tolerance."""
         return 1.0 - self.down <= ratio <= 1.0 + self.up
 
+    def get_side(self, ratio: float) -> float:
+        """Return the tolerance that applies to a usage ratio."""
+        return self.up if ratio > 1 else self.down
+
 
 class PodUsage(NamedTuple):
     """One pod's request and usage, in milli-units.

@@ -82,14 +82,27 @@ def get_scaling_rules(behavior: Obj | None, direction: str) -> Obj:
     )
 
 
+class Stabilized(NamedTuple):
+    """A stabilized recommendation, and the reason for the AbleToScale condition.
+
+    `recent` is the highest recommendation in the window of `seconds`, or the lowest for scaling up.
+    """
+
+    size: int
+    reason: str
+    seconds: int
+    recent: int
+
+
 def stabilize_recommendation(
     steps: ScalingHistory, now: int, current: int, desired: int, behavior: Obj | None
-) -> tuple[int, str]:
-    """Return the stabilized recommendation and the reason for the AbleToScale condition."""
+) -> Stabilized:
+    """Apply the stabilization windows to a recommendation."""
     down_seconds = get_scaling_rules(behavior, "scaleDown")["stabilizationWindowSeconds"]
     if not behavior:
         best = max(desired, *_counts_since(steps.recommended, now - down_seconds * SECOND), desired)
-        return best, "ScaleDownStabilized" if best != desired else "ReadyForNewScale"
+        reason = "ScaleDownStabilized" if best != desired else "ReadyForNewScale"
+        return Stabilized(best, reason, down_seconds, best)
     up_seconds = get_scaling_rules(behavior, "scaleUp")["stabilizationWindowSeconds"]
     lowest = min(desired, *_counts_since(steps.recommended, now - up_seconds * SECOND + 1), desired)
     highest = max(
@@ -97,9 +110,11 @@ def stabilize_recommendation(
     )
     # Clamp the current size to this range, so that a scale-up window never causes a scale-down.
     best = min(max(current, lowest), highest)
-    if best == desired:
-        return best, "ReadyForNewScale"
-    return best, "ScaleUpStabilized" if desired >= current else "ScaleDownStabilized"
+    if desired > current:
+        stabilized = Stabilized(best, "ScaleUpStabilized", up_seconds, lowest)
+    else:
+        stabilized = Stabilized(best, "ScaleDownStabilized", down_seconds, highest)
+    return stabilized._replace(reason="ReadyForNewScale") if best == desired else stabilized
 
 
 def _counts_since(rows: Iterable[tuple[int, int]], since: int) -> list[int]:

@@ -7,6 +7,7 @@ from typing import TypedDict
 from kubelab.api.objects import get
 from kubelab.control_plane.controllers.podautoscaler.reading import Reading
 from kubelab.explain.apps.autoscalers import AUTOSCALER, Check, list_own_checks
+from kubelab.sim.interface.plurals import format_count
 from kubelab.views.architecture_view.facts.pod_rows import PodRow, Relevance
 from kubelab.views.architecture_view.facts.story_state import StoryState, read_kind, read_subject
 from kubelab.views.core.drawing.diagram import draw_meter
@@ -74,14 +75,18 @@ def _is_in_force(check: Check, story: StoryState) -> bool:
 
 
 def _write_arithmetic(reading: Reading) -> list[str]:
-    usage, target = reading.format_amount(reading.usage), reading.format_amount(reading.target)
-    text = f"{reading.counted} × {usage} / {target}"
-    text += f": stays {reading.proposed}" if reading.is_tolerated else f" → {reading.proposed}"
-    long = short = text
+    """Return the wordings of a calculation, the longest first."""
+    result = f": stays {reading.proposed}" if reading.is_tolerated else f" → {reading.proposed}"
+    long = short = reading.format_formula() + result
     if reading.limit:
         limits = LIMITS.get(reading.limit, PASSING_LIMIT)
-        long, short = (f"{text}, {one.format(reading.desired)}" for one in limits)
-    tight = short.replace(" × ", "×").replace(" / ", "/").replace("%", "")
+        long, short = (f"{long}, {one.format(reading.desired)}" for one in limits)
+    if reading.assumed:
+        # Without this, the average would seem to contradict the gauges of the pods.
+        usage = reading.format_amount(reading.assumed_usage)
+        long += f" ({format_count(reading.assumed, 'pod')} counted as {usage})"
+        short += f" ({reading.assumed} as {usage})"
+    tight = short.replace(" × ", "×").replace(" / ", "/").replace("%", "", 2)
     return [f"autoscaler: {long}", f"HPA: {long}", f"HPA: {short}", short, tight]
 
 

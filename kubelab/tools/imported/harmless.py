@@ -101,6 +101,11 @@ ANNOTATION_NAMES = {
 ANNOTATIONS = frozenset(
     prefix + name for prefix, names in ANNOTATION_NAMES.items() for name in names.split(" ")
 )
+# Of these, only the host and the path are kept.
+URL_ANNOTATIONS = (
+    "nginx.ingress.kubernetes.io/app-root",
+    "nginx.ingress.kubernetes.io/rewrite-target",
+)
 # These end in the name of a container or a metric.
 ANNOTATION_PREFIXES = (
     "container.apparmor.security.beta.kubernetes.io/",

@@ -16,6 +16,7 @@ from __future__ import annotations
 import hashlib
 import itertools
 import json
+import re
 from collections.abc import Callable, Iterator
 from functools import cache, partial
 from typing import Any, NamedTuple
@@ -44,6 +45,7 @@ META = "io.k8s.apimachinery.pkg.apis.meta.v1"
 SCALARS = ("Time", "MicroTime", "Quantity", "IntOrString", "FieldsV1")
 # The controller that writes this description would write it again if it changed.
 UNMARKED_TEXTS = ("", ROOT_CA_DESCRIPTION)
+URL_SECRETS = re.compile(r"(?<=://)[^/?#]+(?=@)|(?<=[?#]).+", re.DOTALL)
 
 
 class RedactionMarks:
@@ -149,7 +151,7 @@ def _finish_metadata(metadata: dict[str, Any], origin: Origin) -> None:
         metadata["managedFields"] = get_last_writers(metadata["managedFields"])
     if annotations := metadata.get("annotations"):
         metadata["annotations"] = {
-            key: value if harmless.is_harmless_annotation(key) else _hide(value, origin)
+            key: _redact_annotation(key, value, origin)
             for key, value in annotations.items()
             if key not in APPLIED_ANNOTATIONS
         }
@@ -157,6 +159,18 @@ def _finish_metadata(metadata: dict[str, Any], origin: Origin) -> None:
             metadata["annotations"][AUTOSCALER_CONDITIONS] = _redact_conditions_text(text, origin)
         if not metadata["annotations"]:
             del metadata["annotations"]
+
+
+def _redact_annotation(key: str, value: Any, origin: Origin) -> Any:
+    if key in harmless.URL_ANNOTATIONS and isinstance(value, str):
+        return _redact_url(value, origin)
+    return value if harmless.is_harmless_annotation(key) else _hide(value, origin)
+
+
+def _redact_url(url: str, origin: Origin) -> str:
+    """Mark the parts of a URL or a path that can hold a secret: credentials, query and fragment."""
+    origin.marks.on_examined(url)
+    return URL_SECRETS.sub(lambda match: _hide(match[0], origin), url)
 
 
 def _redact_conditions_text(text: str, origin: Origin) -> str:
@@ -188,11 +202,8 @@ def _finish_secret(secret: dict[str, Any], _: Origin) -> None:
 
 
 def _finish_request(action: dict[str, Any], origin: Origin) -> None:
-    """Mark the query of a probe or a hook, which can hold a token."""
-    origin.marks.on_examined(action.get("path"))
-    path, _, query = (action.get("path") or "").partition("?")
-    if query:
-        action["path"] = f"{path}?{_hide(query, origin)}"
+    if path := action.get("path"):
+        action["path"] = _redact_url(path, origin)
 
 
 def _finish_waiting(state: dict[str, Any], origin: Origin) -> None:

@@ -117,3 +117,24 @@ def test_a_pattern_lets_no_message_or_query_through(first):
     loaded, marks = files.load(json.dumps({"kind": "List", "items": items})), RedactionMarks()
     assert loaded.items == [redact(item, marks) for item in items]
     assert "hunter" not in json.dumps(loaded.items)
+
+
+@pytest.mark.parametrize("name", ["rewrite-target", "app-root"])
+@pytest.mark.parametrize(
+    "url", ["/$2?apikey={}", "/$2?{}", "/app#token={}", "https://jane:{}@example.com/$2"]
+)
+def test_a_url_in_a_kept_annotation_loses_its_secret(name, url):
+    key = f"nginx.ingress.kubernetes.io/{name}"
+    values = [f"/v{n}" if n <= 20 else url.format(f"hunter{n}") for n in range(40)]
+    head = {"apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "spec": {}}
+    items = [
+        {**head, "metadata": {"name": f"web-{n}", "annotations": {key: value}}}
+        for n, value in enumerate(values)
+    ]
+    loaded = files.load(json.dumps({"kind": "List", "items": items}))
+    kept = [item["metadata"]["annotations"][key] for item in loaded.items]
+    assert kept[:21] == values[:21]
+    assert kept[21] == url.replace("jane:", "").replace("apikey=", "").replace("token=", "").format(
+        "<redacted-1>"
+    )
+    assert "hunter" not in json.dumps(loaded.items)

@@ -12,7 +12,8 @@ import sys
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
-from kubelab.cli.snapshot import escape_control_characters, report_error, warn_about_refusals
+from kubelab.cli.snapshot import report_error, warn_about_refusals
+from kubelab.sim.interface.escaping import escape_line
 
 if TYPE_CHECKING:
     from kubelab.cluster.cluster import Cluster
@@ -166,7 +167,7 @@ def _run_query(arguments: argparse.Namespace, ask: Callable[[Any, str], Any]) ->
         text = format_server_error(error)
         if "the server doesn't have a resource type" in text:
             text = f"error: {error.status.get('message')}"
-        sys.stderr.write(f"{escape_control_characters(text)}\n")
+        sys.stderr.write(f"{escape_line(text)}\n")
         return 1
     except KubectlError as error:
         sys.stderr.write(f"{error}\n".replace("\n\n", "\n"))
@@ -176,9 +177,7 @@ def _run_query(arguments: argparse.Namespace, ask: Callable[[Any, str], Any]) ->
     if arguments.output:
         sys.stdout.write(f"{json.dumps(answer.to_dict(), indent=2)}\n")
     else:
-        sys.stdout.writelines(
-            f"{escape_control_characters(line)}\n" for line in answer.text().split("\n")
-        )
+        sys.stdout.write(f"{answer.text()}\n")
     return 1 if getattr(answer, "state", "") == NO_ANSWER else 0
 
 

@@ -52,7 +52,7 @@ def add_commands(commands: argparse._SubParsersAction[argparse.ArgumentParser]) 
 
 
 def _run(arguments: argparse.Namespace) -> int:
-    from kubelab.learn.packs.results.rendering import escape_controls
+    from kubelab.sim.interface.escaping import escape_controls
 
     actions = {"new": _create, "test": _test, "handout": _write_handout}
     try:

@@ -15,6 +15,8 @@ from datetime import datetime
 from pathlib import Path
 from typing import Any
 
+from kubelab.sim.interface.escaping import escape_line
+
 
 def add_commands(commands: Any) -> None:
     """Register the subcommands. Each one sets `run` to its handler."""
@@ -92,7 +94,7 @@ def _save_snapshot(arguments: argparse.Namespace) -> int:
     dump = reading.read_cluster(source, configmaps=arguments.configmaps).dump
     size = writer.save(dump, arguments.file)
     warn_about_refusals(dump.refused, dump.scoped)
-    version = f" (Kubernetes {escape_control_characters(dump.version)})" if dump.version else ""
+    version = f" (Kubernetes {escape_line(dump.version)})" if dump.version else ""
     # If the dump goes to a pipe, keep this message out of it.
     out = sys.stdout if Path(arguments.file).is_file() else sys.stderr
     out.write(
@@ -146,7 +148,7 @@ def _print_change(arguments: argparse.Namespace, now: datetime, change: Any) -> 
         sys.stdout.write(f"{json.dumps(row | {'keys': [key for key, _ in objects]})}\n")
         return
     clock = now.astimezone().strftime("%H:%M:%S")
-    sys.stdout.writelines(f"{clock}  {escape_control_characters(line)}\n" for line in lines)
+    sys.stdout.writelines(f"{clock}  {escape_line(line)}\n" for line in lines)
 
 
 def warn_about_refusals(refused: Iterable[Any], scoped: Iterable[Any] = ()) -> None:
@@ -160,12 +162,7 @@ def warn_about_refusals(refused: Iterable[Any], scoped: Iterable[Any] = ()) -> N
             f"could not list {resource}{where} ({code}), so "
             f"{resource_list.get_consequence(resource)}"
         )
-        sys.stderr.write(f"Warning: {escape_control_characters(text)}\n")
-
-
-def escape_control_characters(text: str) -> str:
-    """Escape control characters, so that untrusted text is safe to print to a terminal."""
-    return "".join(char if char.isprintable() else f"\\x{ord(char):02x}" for char in text)
+        sys.stderr.write(f"Warning: {escape_line(text)}\n")
 
 
 def _print_role(arguments: argparse.Namespace) -> int:
@@ -188,6 +185,6 @@ def report_error(error: Exception) -> int:
     file, why = getattr(error, "filename", None), getattr(error, "strerror", None)
     text = f"{file}: {why}" if file and why else str(error)
     # Keep the line breaks in a credential plugin's hint.
-    lines = [escape_control_characters(line) for line in text.split("\n") if line.strip()]
+    lines = [escape_line(line) for line in text.split("\n") if line.strip()]
     sys.stderr.write("\n".join(["error: " + "".join(lines[:1]), *lines[1:]]) + "\n")
     return 1

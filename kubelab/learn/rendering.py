@@ -17,12 +17,12 @@ from kubelab.learn.packs.results.rendering import MARKS as MARKS
 from kubelab.learn.packs.results.rendering import Note as Note
 from kubelab.learn.packs.results.rendering import Renderable as Renderable
 from kubelab.learn.packs.results.rendering import Verdict as Verdict
-from kubelab.learn.packs.results.rendering import escape_controls
 from kubelab.learn.packs.results.rendering import format_html_table as format_html_table
 from kubelab.learn.packs.results.rendering import format_table as format_table
 from kubelab.learn.packs.results.rendering import is_static as is_static
 from kubelab.learn.packs.results.rendering import pluralize as pluralize
 from kubelab.sim.interface import plurals
+from kubelab.sim.interface.escaping import escape_controls
 from kubelab.sim.templates import describe_component as describe_component
 
 PROJECTED_FONT_SIZE = 26

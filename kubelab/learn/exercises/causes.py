@@ -19,9 +19,9 @@ from kubelab.learn.catalog import PredictionQuestion
 from kubelab.learn.exercises import lookup
 from kubelab.learn.exercises.progress import get_progress_store
 from kubelab.learn.packs.results.labels import get_labels
-from kubelab.learn.packs.results.rendering import escape_controls
 from kubelab.learn.predictions import page
 from kubelab.learn.rendering import BOX, MARKS, Verdict, enlarge, is_static
+from kubelab.sim.interface.escaping import escape_controls
 
 
 class Outcome(NamedTuple):

@@ -30,8 +30,8 @@ from kubelab.learn.grading.roster import ROSTER_NAME, Roster, strip_copy_marks
 from kubelab.learn.grading.shared_work import SharedWork
 from kubelab.learn.grading.students import Student, match_students
 from kubelab.learn.grading.teachers_work import HOW_TO_COUNT
-from kubelab.learn.packs.results.rendering import escape_controls
 from kubelab.sim.host import storage
+from kubelab.sim.interface.escaping import escape_controls
 from kubelab.sim.interface.plurals import format_count
 
 GRADEBOOK = "gradebook.csv"

@@ -13,7 +13,7 @@ from kubelab.learn.grading.reports import format_points
 from kubelab.learn.grading.results import NEEDS_REVIEW, StudentResult, group_by_reason
 from kubelab.learn.grading.roster import fold_name
 from kubelab.learn.grading.students import Student
-from kubelab.learn.packs.results.rendering import escape_controls
+from kubelab.sim.interface.escaping import escape_controls
 
 FOLDER = "feedback"
 ARCHIVE = "feedback.zip"

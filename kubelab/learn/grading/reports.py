@@ -14,7 +14,8 @@ from kubelab.learn.grading.predictions import MissedQuestion, list_missed
 from kubelab.learn.grading.renamed_tasks import describe_unanswered
 from kubelab.learn.grading.results import NEEDS_REVIEW, Mark, StudentResult, group_by_reason
 from kubelab.learn.grading.shared_work import EXPLANATION, SharedWork
-from kubelab.learn.packs.results.rendering import escape_controls, escape_csv_cell
+from kubelab.learn.packs.results.rendering import escape_csv_cell
+from kubelab.sim.interface.escaping import escape_controls
 from kubelab.sim.interface.plurals import format_count
 
 MAX_QUESTIONS = 10

@@ -21,7 +21,8 @@ from kubelab.learn.packs.playing.feedback import describe_unmet_goal, format_res
 from kubelab.learn.packs.playing.stage import SetupError, Stage
 from kubelab.learn.packs.results.labels import load_labels
 from kubelab.learn.packs.results.progress import get_progress_store
-from kubelab.learn.packs.results.rendering import Note, Renderable, escape_controls
+from kubelab.learn.packs.results.rendering import Note, Renderable
+from kubelab.sim.interface.escaping import escape_controls
 
 # Naming the root cause of an incident earns this share of its points.
 ROOT_CAUSE_SHARE = 0.2

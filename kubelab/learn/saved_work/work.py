@@ -17,7 +17,7 @@ from kubelab.learn.packs import course
 from kubelab.learn.packs.results import sides
 from kubelab.learn.packs.results.progress import get_progress_store, parse_entries
 from kubelab.learn.packs.results.progress_entries import Entries
-from kubelab.learn.packs.results.rendering import Renderable, escape_controls, is_static, pluralize
+from kubelab.learn.packs.results.rendering import Renderable, is_static, pluralize
 from kubelab.learn.predictions import page
 from kubelab.learn.saved_work import grader_limits, work_file
 from kubelab.learn.saved_work.contents import Contents, inspect_work
@@ -27,6 +27,7 @@ from kubelab.learn.tasks import practice_widget, unrestored
 from kubelab.learn.tasks.transfer import Outcome
 from kubelab.learn.workspace import student
 from kubelab.sim.host import storage
+from kubelab.sim.interface.escaping import escape_controls
 from kubelab.sim.interface.plurals import join_names
 from kubelab.views.core.widgets.editing import identify_launch
 from kubelab.views.core.widgets.saved_output import Still

@@ -25,7 +25,7 @@ from kubelab.learn.packs.playing.checks import (
 from kubelab.learn.packs.playing.feedback import format_results, list_goals
 from kubelab.learn.packs.playing.stage import SetupError
 from kubelab.learn.packs.results.progress import get_progress_store
-from kubelab.learn.packs.results.rendering import BOX, Note, Renderable, escape_controls, is_static
+from kubelab.learn.packs.results.rendering import BOX, Note, Renderable, is_static
 from kubelab.learn.packs.session import PracticeSession, TextOutput
 from kubelab.learn.tasks import (
     attempts,
@@ -38,6 +38,7 @@ from kubelab.learn.tasks import (
 from kubelab.learn.tasks.rules import IMMEDIATE_COMMANDS
 from kubelab.learn.tasks.session import TaskSession
 from kubelab.learn.workspace import latest, student
+from kubelab.sim.interface.escaping import escape_controls
 from kubelab.views.core.controls.dispatch import open_journal, remember_place, show_action
 from kubelab.views.core.controls.journal import Action
 from kubelab.views.core.stepping import outcome

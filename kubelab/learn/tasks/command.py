@@ -13,10 +13,10 @@ from kubelab.learn.packs.loading import sources
 from kubelab.learn.packs.loading.source import PackError
 from kubelab.learn.packs.playing.stage import SetupError
 from kubelab.learn.packs.results.progress import keep_progress
-from kubelab.learn.packs.results.rendering import escape_controls
 from kubelab.learn.packs.selection import select_items
 from kubelab.learn.packs.session import PracticeSession
 from kubelab.learn.tasks import shells
+from kubelab.sim.interface.escaping import escape_controls
 from kubelab.tools.serve import signals
 from kubelab.tools.serve.clock import wall_clock
 

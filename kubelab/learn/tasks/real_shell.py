@@ -23,11 +23,11 @@ from typing import Any
 
 from kubelab.api.rest import Response
 from kubelab.learn.packs.playing.stage import REPLACED_FOLDER, Stage
-from kubelab.learn.packs.results.rendering import escape_controls
 from kubelab.learn.packs.session import COMMANDS, PracticeSession
 from kubelab.learn.tasks import rules, shell_client, shells
 from kubelab.learn.tasks.task_commands import TaskCommands
 from kubelab.sim.host import storage
+from kubelab.sim.interface.escaping import escape_controls
 
 PATH = "/kubelab/practice"
 HELP = (

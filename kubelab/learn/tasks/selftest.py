@@ -18,10 +18,10 @@ from kubelab.learn.packs.loading.source import PackError
 from kubelab.learn.packs.playing import checks, folders, helm
 from kubelab.learn.packs.playing.runner import CommandFailedError, Runner
 from kubelab.learn.packs.playing.stage import SetupError, Stage, run_options
-from kubelab.learn.packs.results.rendering import escape_controls
 from kubelab.learn.packs.results.verdicts import CheckFailedError, truncate_value
 from kubelab.learn.packs.session import PracticeSession
 from kubelab.learn.tasks.session import TaskSession
+from kubelab.sim.interface.escaping import escape_controls
 from kubelab.sim.running.history import EventLimitReached
 from kubelab.tools.terminal.command_text import split_commands
 

@@ -11,6 +11,7 @@ from html import escape
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 from kubelab.sim.host import optional
+from kubelab.sim.interface.escaping import escape_line
 from kubelab.sim.interface.notices import Notices
 
 if TYPE_CHECKING:
@@ -35,7 +36,7 @@ def format_printable(value: object) -> str:
     text = "" if value is None else f"{value:.6g}" if isinstance(value, float) else str(value)
     if len(text) > MAX_CELL_LENGTH:
         text = text[: MAX_CELL_LENGTH - 1] + "…"
-    return "".join(char if char.isprintable() else repr(char)[1:-1] for char in text)
+    return escape_line(text)
 
 
 class Table(NamedTuple):

@@ -13,6 +13,7 @@ from typing import Any, NamedTuple
 from kubelab.api import kinds
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, controller_of, get, key_of
+from kubelab.sim.interface.escaping import escape_controls
 from kubelab.sim.kernel import SECOND, format_timestamp
 from kubelab.sim.templates import format_count
 from kubelab.tools.imported import agreement, resource_list
@@ -192,7 +193,9 @@ class ImportReport:
         width = min(max(len(row.what) for row in rows), 40)
         lines = [f"  {row.what:<{width}}  {row.said}" for row in rows]
         agrees = self._format_agreement()
-        return "\n".join([head, agrees, "Differences from the real cluster:", *lines])
+        return escape_controls(
+            "\n".join([head, agrees, "Differences from the real cluster:", *lines])
+        )
 
     def _format_agreement(self) -> str:
         agreement = self.agreement

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from kubelab.sim.interface.escaping import escape_controls
 from kubelab.sim.interface.plurals import format_count as format_count
 from kubelab.sim.kernel import SECOND, parse_timestamp
 
@@ -57,9 +58,7 @@ class Answer(NamedTuple):
         # A headline that only introduces its parts claims nothing of its own.
         if self.state != NO_ANSWER and (self.reasons or not self.parts):
             lines.append(f"Confidence: {CONFIDENCE.get(self.sure, self.sure)}.")
-        for part in self.parts:
-            lines += ["", *part.text().splitlines()]
-        return "\n".join(lines)
+        return "\n\n".join([escape_controls("\n".join(lines)), *(one.text() for one in self.parts)])
 
     def __repr__(self) -> str:
         return self.text()

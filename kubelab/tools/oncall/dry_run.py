@@ -18,6 +18,7 @@ from kubelab.control_plane.scheduler.framework.resources import Resources
 from kubelab.control_plane.scheduler.schedule_one import build_decision, schedule_pod, select_host
 from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.control_plane.scheduler.whatif.decide import reconfigure
+from kubelab.sim.interface.escaping import escape_controls
 from kubelab.sim.interface.plurals import join_names
 from kubelab.tools.oncall.answer import format_count
 
@@ -34,7 +35,7 @@ class DryRunResult(NamedTuple):
 
     def text(self) -> str:
         """Format the result for a terminal."""
-        return "\n".join(self.lines)
+        return escape_controls("\n".join(self.lines))
 
     def __repr__(self) -> str:
         return self.text()

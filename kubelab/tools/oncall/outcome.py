@@ -20,6 +20,7 @@ from kubelab.control_plane.scheduler.preemption.select_victims import BY_SCHEDUL
 from kubelab.control_plane.scheduler.whatif.decide import is_running, preview_decision
 from kubelab.explain.readers.affinity import AffinityReader
 from kubelab.sim.host.gc_pause import pause_gc
+from kubelab.sim.interface.escaping import escape_controls
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import SECOND, parse_timestamp
 from kubelab.sim.running import time_skip
@@ -162,7 +163,7 @@ class Outcome(NamedTuple):
         elif self.waiting:
             lines.append("Confidence in the number of pods that cannot be scheduled: likely.")
         lines += [f"Unknown: {one}." for one in self.unsure]
-        return "\n\n".join(filter(None, ["\n".join(lines), *diagnoses]))
+        return escape_controls("\n\n".join(filter(None, ["\n".join(lines), *diagnoses])))
 
     def _iter_all_clear_lines(self) -> Iterable[str]:
         is_imported = coverage.get_import_facts(self.cluster) is not None

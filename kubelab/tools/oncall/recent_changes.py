@@ -14,6 +14,7 @@ from kubelab.api import selectors
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.revisions import get_revision
 from kubelab.api.objects import Obj, get, labels_of, name_of, namespace_of, uid_of
+from kubelab.sim.interface.escaping import escape_line
 from kubelab.tools.oncall.answer import format_age
 from kubelab.tools.oncall.templates import find_template_owner, get_owner_uid, list_workload_pods
 
@@ -42,7 +43,7 @@ class RecentChanges(NamedTuple):
             max((len(row.what) for row in self.rows), default=0),
         )
         return "\n".join(
-            f"{age:>{widths[0]}}  {row.what:<{widths[1]}}  {row.change}"
+            escape_line(f"{age:>{widths[0]}}  {row.what:<{widths[1]}}  {row.change}")
             for age, row in zip(ages, self.rows, strict=True)
         )
 

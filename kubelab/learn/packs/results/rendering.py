@@ -6,7 +6,6 @@ Both forms carry the same information. The HTML uses inline styles and never rel
 from __future__ import annotations
 
 import os
-import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from html import escape
@@ -14,16 +13,10 @@ from types import MappingProxyType
 from typing import Any
 
 from kubelab.learn.packs.results.labels import get_labels
+from kubelab.sim.interface.escaping import escape_controls
 
 BOX = "max-width:960px;border:1px solid #8C959F;border-radius:6px;padding:8px 12px;margin:2px 0"
 MARKS = {"passed": "✓", "failed": "✕", "open": "○", "refused": "?", "told": "·"}
-# Control characters other than tab and newline, bidirectional overrides, and lone surrogates.
-_CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\ud800-\udfff]")
-
-
-def escape_controls(text: str) -> str:
-    """Replace characters that a terminal would interpret with visible escapes such as `\\x1b`."""
-    return _CONTROL.sub(lambda match: match[0].encode("unicode_escape").decode(), text)
 
 
 def escape_csv_cell(value: object) -> object:

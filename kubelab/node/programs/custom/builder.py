@@ -24,6 +24,7 @@ from kubelab.node.runtime.custom_images import store
 from kubelab.node.runtime.custom_images.image import CustomImage, ImageError
 from kubelab.node.runtime.filesystem import modes
 from kubelab.node.runtime.image_records.known import get_record
+from kubelab.sim.interface.escaping import escape_controls
 from kubelab.sim.interface.tables import Printer
 
 MAX_STAGES = 20
@@ -75,17 +76,13 @@ class BuildReport:
         lines = [f"Built {self.tag} ({self.digest[:19]}).", outcome]
         lines += [f"Skipped {step}" for step in self.skipped]
         lines += [f"Warning: {text}" for text in self.warnings if text not in self.defects]
-        return self._format_defects() + _hide_control_characters("\n".join(lines))
+        return self._format_defects() + escape_controls("\n".join(lines))
 
     def _format_defects(self) -> str:
-        return _hide_control_characters("".join(f"WARNING: {text}\n" for text in self.defects))
+        return escape_controls("".join(f"WARNING: {text}\n" for text in self.defects))
 
     def _repr_pretty_(self, printer: Printer, cycle: bool) -> None:
         printer.text(repr(self))
-
-
-def _hide_control_characters(text: str) -> str:
-    return re.sub(r"[\x00-\x09\x0b-\x1f\x7f-\x9f]", "?", text)
 
 
 def build_image(

@@ -22,6 +22,7 @@ from kubelab.sim.tree import Obj
 
 # Why a handshake fails. A certificate can have one fault of the first group, and one of the second.
 SELF_SIGNED, UNKNOWN_ROOT, UNKNOWN_ISSUER, EXPIRED = "self-signed", "root", "issuer", "expired"
+NOT_A_CA, OTHER_PURPOSE, LONG_PATH = "not a CA", "purpose", "path length"
 OTHER_HOST = "other host"
 # The server has no certificate for the requested name, and ends the handshake itself.
 UNRECOGNIZED_NAME = "unrecognized name"
@@ -31,6 +32,9 @@ VERIFY_ERRORS = {
     SELF_SIGNED: ("self-signed certificate", 18),
     UNKNOWN_ROOT: ("self-signed certificate in certificate chain", 19),
     UNKNOWN_ISSUER: ("unable to get local issuer certificate", 20),
+    LONG_PATH: ("path length constraint exceeded", 25),
+    OTHER_PURPOSE: ("unsuitable certificate purpose", 26),
+    NOT_A_CA: ("invalid CA certificate", 79),
 }
 MAX_CHAIN_LENGTH = 10
 
@@ -71,7 +75,21 @@ def check_chain(chain: str, authorities: str, now: datetime) -> str:
         if issuer is None:
             return UNKNOWN_ISSUER
         path.append(issuer)
-    return EXPIRED if any(x509.parse_certificate(one).ends < now for one in path) else ""
+    has_expired = any(x509.parse_certificate(one).ends < now for one in path)
+    return _check_extensions(path) or (EXPIRED if has_expired else "")
+
+
+def _check_extensions(path: Sequence[str]) -> str:
+    """Return the first fault of a certificate that may not be used at its place in a path."""
+    for depth, permissions in enumerate(map(x509.read_permissions, path)):
+        may_sign = permissions.is_root if depth == len(path) - 1 else permissions.is_issuer
+        if depth and not may_sign:
+            return NOT_A_CA
+        if not permissions.allows_servers or not (depth or permissions.allows_handshakes):
+            return OTHER_PURPOSE
+        if permissions.path_length is not None and depth - 1 > permissions.path_length:
+            return LONG_PATH
+    return ""
 
 
 def read_leaf(chain: str) -> x509.Certificate:

@@ -1,7 +1,7 @@
 """Create, parse and verify X.509 certificates, using keys derived from a cluster's seed.
 
-Upstream: client-go/util/cert, with the error messages of Go's crypto/x509. Fields that kubeadm does
-not set are not supported. `network/tls.py` follows longer chains.
+Upstream: client-go/util/cert, with the error messages of Go's crypto/x509. Only the fields that
+kubeadm sets can be written. `network/tls.py` follows longer chains.
 """
 
 from __future__ import annotations
@@ -42,6 +42,9 @@ KEY_USAGES = {
     (False, True): b"\x05\x20",
     (False, False): b"",
 }
+# Bits of the key usage. A handshake needs digitalSignature, keyEncipherment or keyAgreement.
+HANDSHAKE_USAGES, CERTIFICATE_SIGN = 0xA8, 0x04
+BOOLEAN, INTEGER = 0x01, 0x02
 # The prefix of a client's error when it rejects the server's certificate.
 UNTRUSTED = "tls: failed to verify certificate: "
 UNKNOWN_AUTHORITY = "x509: certificate signed by unknown authority"
@@ -62,6 +65,19 @@ class Certificate(NamedTuple):
     server: bool = False
     client: bool = False
     authority: bool = False
+
+
+class Permissions(NamedTuple):
+    """What the extensions of a certificate allow."""
+
+    # Whether its extended key usage includes TLS servers, and its key usage includes handshakes.
+    allows_servers: bool
+    allows_handshakes: bool
+    # Whether it may sign certificates in the middle of a chain, and at the top of one.
+    is_issuer: bool
+    is_root: bool
+    # How many CAs may lie between it and a server's certificate.
+    path_length: int | None
 
 
 class CertificateRequest(NamedTuple):
@@ -174,13 +190,14 @@ def issue_certificate(
     issuer: str = "kubernetes",
     issuer_name: tuple[tuple[str, str], ...] = (),
     secret: bytes | None = None,
+    is_authority: bool = False,
 ) -> str:
     """Return the certificate in PEM that an authority issues for a request.
 
     With a `secret`, the serial number proves where the certificate came from (see `is_stamped`).
     """
     server, client = "server auth" in usages, "client auth" in usages
-    certificate = Certificate(csr.subject, issuer, begins, ends, server=server, client=client)
+    certificate = Certificate(csr.subject, issuer, begins, ends, (), server, client, is_authority)
     key_usage = KEY_USAGES["digital signature" in usages, "key encipherment" in usages]
     names = b"".join(signing.encode_der(tag, value) for tag, value in csr.alt_names)
     return _sign_certificate(
@@ -416,7 +433,8 @@ def format_date(moment: datetime) -> str:
 
 def _decode_pem(text: str, what: str = "CERTIFICATE") -> bytes:
     """Decode a PEM block. Raises ValueError."""
-    lines = text.replace("\r", "").strip().split("\n")
+    # Pasting can leave spaces at the ends of the lines, which OpenSSL and Go both skip.
+    lines = [line.rstrip() for line in text.strip().split("\n")]
     if lines[0] != f"-----BEGIN {what}-----":
         raise ValueError("no certificate")
     return base64.b64decode("".join(lines[1 : lines.index(f"-----END {what}-----")]))
@@ -440,6 +458,11 @@ def _read_extensions(body: list[tuple[int, bytes]]) -> dict[bytes, bytes]:
     return {fields[0][1]: fields[-1][1] for fields in rows}
 
 
+def _split_extension(extensions: dict[bytes, bytes], oid: str) -> list[tuple[int, bytes]]:
+    value = extensions.get(bytes.fromhex(oid)[2:], b"")
+    return _split_der(_split_der(value)[0][1]) if value else []
+
+
 def read_issuer(text: str) -> tuple[tuple[str, str], ...]:
     """Return the whole name of a valid PEM certificate's issuer."""
     return _read_name(_split_body(text)[3][1])
@@ -458,20 +481,40 @@ def parse_certificate(text: str) -> Certificate:
         if str(error) == "no certificate":
             raise
         raise ValueError("x509: malformed certificate") from error
-
-    def read_extension(oid: str) -> list[tuple[int, bytes]]:
-        value = extensions.get(bytes.fromhex(oid)[2:], b"")
-        return _split_der(_split_der(value)[0][1]) if value else []
-
     names = tuple(
         str(ipaddress.ip_address(value)) if tag == IP else value.decode()
-        for tag, value in read_extension(SUBJECT_ALT_NAME)
+        for tag, value in _split_extension(extensions, SUBJECT_ALT_NAME)
         if tag in (DNS, IP)
     )
-    purposes = [value for _, value in read_extension(EXTENDED_KEY_USAGE)]
+    purposes = [value for _, value in _split_extension(extensions, EXTENDED_KEY_USAGE)]
     server, client = (bytes.fromhex(oid)[2:] in purposes for oid in (SERVER, CLIENT))
-    authority = bool(read_extension(CONSTRAINTS))
+    authority = any(dict(_split_extension(extensions, CONSTRAINTS)).get(BOOLEAN, b""))
     return Certificate(subject, issuer, begins, ends, names, server, client, authority)
+
+
+@lru_cache(maxsize=256)
+def read_permissions(text: str) -> Permissions:
+    """Return what a valid PEM certificate may be used for. A missing extension restricts nothing.
+
+    Upstream: check_ca and check_purpose_ssl_server in OpenSSL's crypto/x509/v3_purp.c.
+    """
+    body, certificate = _split_body(text), parse_certificate(text)
+    extensions = _read_extensions(body)
+    # The value is a bit string, whose first eight bits follow a tag, a length and a count.
+    usage = extensions.get(bytes.fromhex(USAGE)[2:])
+    bits = 0xFF if usage is None else int.from_bytes(usage[3:4])
+    # Before basic constraints existed, a root had only its own signature or its key usage.
+    is_old_root = bytes.fromhex(CONSTRAINTS)[2:] not in extensions and (
+        usage is not None or (not body[0][1] and body[3] == body[5])
+    )
+    length = dict(_split_extension(extensions, CONSTRAINTS)).get(INTEGER)
+    return Permissions(
+        allows_servers=certificate.server or not _split_extension(extensions, EXTENDED_KEY_USAGE),
+        allows_handshakes=bool(bits & HANDSHAKE_USAGES),
+        is_issuer=bool(bits & CERTIFICATE_SIGN) and certificate.authority,
+        is_root=bool(bits & CERTIFICATE_SIGN) and (certificate.authority or is_old_root),
+        path_length=None if length is None else int.from_bytes(length),
+    )
 
 
 # Verification.
@@ -499,13 +542,13 @@ def _is_ip_address(name: str) -> bool:
 
 @lru_cache(maxsize=256)
 def split_certificates(text: str) -> tuple[str, ...]:
-    """Return the valid certificates in a PEM file, ignoring any text around them."""
+    """Return the valid certificates in a PEM file, in a layout that makes them comparable."""
     certificates = []
     for block in re.findall("-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----", text):
         with suppress(ValueError, IndexError):
             parse_certificate(block)
             read_public_key(block)
-            certificates.append(f"{block}\n".replace("\r", ""))
+            certificates.append(encode_pem("CERTIFICATE", _decode_pem(block)))
     return tuple(certificates)
 
 

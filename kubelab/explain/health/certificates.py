@@ -17,6 +17,11 @@ if TYPE_CHECKING:
 
 NO_REQUEST = "The TLS handshake fails, so no request is sent."
 MAX_NAMES = 3
+FORBIDDEN_USES = {
+    tls.OTHER_PURPOSE: "may not be used by a server, according to a key usage in its chain",
+    tls.NOT_A_CA: "has an issuer in its chain that may not sign certificates",
+    tls.LONG_PATH: "has more CAs in its chain than one of them allows",
+}
 
 
 def _name(kind: str, key: str) -> str:
@@ -68,6 +73,8 @@ def explain_handshake(problems: Problems, record: Obj) -> Caption:
         certificate = "it"
     if tls.EXPIRED in faults:
         clauses.append(f"{certificate} expired on {record['ends']}")
+    elif faults[0] in FORBIDDEN_USES:
+        clauses.append(f"{certificate} {FORBIDDEN_USES[faults[0]]}")
     elif faults[0] != tls.OTHER_HOST:
         signer = "is self-signed"
         if tls.SELF_SIGNED not in faults:

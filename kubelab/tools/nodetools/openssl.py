@@ -4,7 +4,8 @@ Keys are derived from the cluster's seed and always have 2,048 bits, so they pro
 the simulation.
 
 Upstream: OpenSSL 3. Only `genrsa`, `req`, `x509` and `rand` are simulated, without
-passphrases or numeric fields such as the modulus. The only extension is `subjectAltName`.
+passphrases or numeric fields such as the modulus. The extensions are `subjectAltName` and, except
+in a request, `basicConstraints` and `extendedKeyUsage`.
 """
 
 from __future__ import annotations
@@ -44,6 +45,7 @@ OPTIONS = {
 # Dates are encoded with two-digit years, which end in 2049.
 LAST_YEAR = 2049
 MAX_RANDOM_BYTES = 4096
+USAGES = {"serverAuth": "server auth", "clientAuth": "client auth"}
 
 
 class Surroundings(NamedTuple):
@@ -55,6 +57,14 @@ class Surroundings(NamedTuple):
     write_file: Callable[[str, str], object]
     write: Callable[[str], object]
     error: Callable[[str], None]
+
+
+class Extensions(NamedTuple):
+    """The extensions of `-addext` or `-extfile`. `usages` are named as in Kubernetes."""
+
+    names: tuple[str, ...] = ()
+    usages: tuple[str, ...] = ()
+    is_authority: bool | None = None
 
 
 def _format_name(rows: tuple[tuple[str, str], ...]) -> str:
@@ -111,22 +121,32 @@ def _get_validity(shell: Surroundings, options: Options) -> tuple[datetime, date
     return now, now + timedelta(days=min(int(days), (last - now).days))
 
 
-def _parse_alt_names(shell: Surroundings, lines: list[str]) -> tuple[str, ...]:
-    """Return the names in the lines of `-addext` or `-extfile`. Raises ValueError."""
-    names = []
+def _parse_extensions(
+    shell: Surroundings, lines: list[str], *, is_request: bool = False
+) -> Extensions:
+    """Parse the lines of `-addext` or `-extfile`, with all of its sections. Raises ValueError."""
+    names: list[str] = []
+    usages: list[str] = []
+    is_authority = None
     for line in (one.partition("#")[0].strip() for one in lines):
         key, _, value = (part.strip() for part in line.partition("="))
-        if key == "subjectAltName":
+        words = [one for one in re.sub(r"\s", "", value).split(",") if one != "critical"]
+        entries = []
+        if key == "basicConstraints" and not is_request:
+            is_authority = is_authority or "CA:TRUE" in map(str.upper, words)
+            if any(one.startswith("pathlen") for one in words):
+                shell.error("kubelab: openssl ignores pathlen here")
+        elif key == "extendedKeyUsage" and not is_request and USAGES.keys() & words:
+            usages += [USAGES[one] for one in words if one in USAGES]
+        elif key == "subjectAltName":
             # `@alt_names` refers to a section, whose lines follow.
             entries = [one.strip() for one in value.split(",") if not one.strip().startswith("@")]
         elif re.fullmatch(r"(DNS|IP)\.\d+", key):
             entries = [f"{key.partition('.')[0]}:{value}"]
-        else:
-            if line and not line.startswith("["):
-                shell.error(f"kubelab: openssl ignores the extension {key} here")
-            continue
+        elif line and not line.startswith("["):
+            shell.error(f"kubelab: openssl ignores the extension {key} here")
         names += [_parse_alt_name(shell, one) for one in entries if one != "critical"]
-    return tuple(filter(None, names))
+    return Extensions(tuple(filter(None, names)), tuple(usages), is_authority)
 
 
 def _parse_alt_name(shell: Surroundings, entry: str) -> str:
@@ -190,7 +210,9 @@ def run_req(shell: Surroundings, options: Options) -> int:
     name = tuple((kind, value) for kind, _, value in pairs if kind in x509.ATTRIBUTES.values())
     if not name:
         raise ValueError("subject name is expected to be in the format /type0=value0/type1=value1")
-    names = _parse_alt_names(shell, options.get_all("addext"))
+    names, usages, is_authority = _parse_extensions(
+        shell, options.get_all("addext"), is_request="x509" not in options
+    )
     if "key" in options:
         key = x509.read_private_key(_read_input(shell, options, "key"))
     else:
@@ -199,9 +221,12 @@ def run_req(shell: Surroundings, options: Options) -> int:
         _write_output(shell, path, x509.encode_private_key(key))
     if "x509" in options:
         issuer, validity = dict(name).get("CN", ""), _get_validity(shell, options)
-        text = x509.encode_certificate(
-            x509.Certificate(name, issuer, *validity, names, authority=True), key, key, name
+        server, client = "server auth" in usages, "client auth" in usages
+        # OpenSSL's default configuration makes it a CA.
+        fields = x509.Certificate(
+            name, issuer, *validity, names, server, client, is_authority is not False
         )
+        text = x509.encode_certificate(fields, key, key, name)
     else:
         text = x509.create_request(name, key, names)
     return _write_output(shell, options.get("out"), text)
@@ -226,10 +251,21 @@ def _sign_request(shell: Surroundings, options: Options) -> int:
     # As in OpenSSL, the request's own extensions are dropped by default.
     if options.get("copy_extensions", "none") == "none":
         request = request._replace(alt_names=())
-    if "extfile" in options:
-        names = _parse_alt_names(shell, _read_input(shell, options, "extfile").splitlines())
-        request = request._replace(alt_names=x509.split_alt_names(names) or request.alt_names)
-    text = x509.issue_certificate(request, begins, ends, (), key, issuer=name, issuer_name=issuer)
+    lines = _read_input(shell, options, "extfile").splitlines() if "extfile" in options else []
+    names, usages, is_authority = _parse_extensions(shell, lines)
+    request = request._replace(alt_names=x509.split_alt_names(names) or request.alt_names)
+    # OpenSSL 3.0 writes a self-signed certificate without extensions as version 1, a valid root.
+    is_authority = is_authority or ("signkey" in options and not (lines or request.alt_names))
+    text = x509.issue_certificate(
+        request,
+        begins,
+        ends,
+        usages,
+        key,
+        issuer=name,
+        issuer_name=issuer,
+        is_authority=is_authority,
+    )
     shell.error(f"Certificate request self-signature ok\nsubject={_format_name(request.subject)}")
     return _write_output(shell, options.get("out"), text)
 

@@ -11,6 +11,20 @@ SIGN = """\
 openssl req -new -newkey rsa:2048 -nodes -keyout {0}.key -out {0}.csr -subj /CN={1} {2}
 openssl x509 -req -in {0}.csr -CA ca.crt -CAkey ca.key -out {0}.crt {3}"""
 NAME = "-addext subjectAltName=DNS:"
+
+
+def sign_through(name, constraints, options=""):
+    """Return the commands for a chain of two certificates, the second of which `ca` has signed."""
+    middle = f"{name}-issuer"
+    lines = [
+        f"echo basicConstraints={constraints} > ext",
+        SIGN.format(middle, middle, "", f"-extfile ext {options}"),
+        SIGN.format(name, HOST, "", "").replace(" ca.", f" {middle}."),
+        f"cat {middle}.crt >> {name}.crt",
+    ]
+    return "\n".join(lines)
+
+
 # Each of these runs unchanged in the simulated terminal and with the real openssl.
 CERTIFICATES = {
     "ca": NEW.format("ca", "class-ca"),
@@ -24,8 +38,15 @@ CERTIFICATES = {
     "extfile": f"echo subjectAltName=DNS:{HOST} > ext\n"
     + SIGN.format("extfile", "shop", "", "-extfile ext"),
     "expired": SIGN.format("expired", HOST, "", "-days -1"),
+    "top-level": NEW.format("top-level", f"example {NAME}'*.com'"),
+    "client": NEW.format("client", f"{HOST} -addext extendedKeyUsage=clientAuth"),
+    "both": NEW.format("both", f"{HOST} -addext extendedKeyUsage=clientAuth,serverAuth"),
+    "chained": sign_through("chained", "CA:TRUE"),
+    "no-ca": sign_through("no-ca", "CA:FALSE"),
+    "old-issuer": sign_through("old-issuer", "critical,CA:true", "-days -1"),
 }
-SCRIPT = "\n".join([*CERTIFICATES.values(), "echo hello > junk.crt"])
+PASTE = "sed 's/$/ /' right.crt > pasted.crt"
+SCRIPT = "\n".join([*CERTIFICATES.values(), "echo hello > junk.crt", PASTE])
 
 
 @cache

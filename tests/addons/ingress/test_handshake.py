@@ -1,15 +1,18 @@
 """A handshake checks the certificate, with the verdicts of the real curl, wget and openssl."""
 
+import itertools
 import re
 import ssl
 import subprocess
 import threading
 from contextlib import contextmanager
+from datetime import UTC, datetime
 from functools import cache
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 
+from kubelab.network import tls
 from tests.addons.ingress import scene
 from tests.addons.ingress.scene import CERTIFICATES, HOST
 from tests.conftest import program
@@ -17,6 +20,7 @@ from tests.conftest import program
 pytestmark = pytest.mark.slow
 
 PORTS = {name: 8400 + number for number, name in enumerate(CERTIFICATES)}
+EXPIRED = ("expired", "old-issuer")
 # The server's certificate, the file that the client trusts, the host, and curl's exit code.
 CASES = [
     ("right", "right", HOST, 0),
@@ -41,6 +45,13 @@ CASES = [
     ("expired", "ca", HOST, 60),
     ("expired", "ca", "other.example.com", 60),
     ("expired", "right", HOST, 60),
+    ("top-level", "top-level", "example.com", 60),
+    ("right", "pasted", HOST, 0),
+    ("client", "client", HOST, 60),
+    ("both", "both", HOST, 0),
+    ("chained", "ca", HOST, 0),
+    ("no-ca", "ca", HOST, 60),
+    ("old-issuer", "ca", HOST, 60),
 ]
 
 
@@ -142,7 +153,7 @@ def test_files_of_the_real_openssl_get_the_same_verdicts(real_files):
     c.terminal("\n".join(map(replace.format, CERTIFICATES)), files=files, pause=0)
     c.settle()
     # The real expiry date may be in the simulation's future.
-    for served, trusted, host, code in (one for one in CASES if one[0] != "expired"):
+    for served, trusted, host, code in (one for one in CASES if one[0] not in EXPIRED):
         own = c.terminal(format_curl(trusted, host, PORTS[served], scene.get_address(c)), pause=0)
         assert own.status == code, own
         assert ("start date is ignored" in own) == (code == 0)
@@ -171,6 +182,7 @@ def test_wget_reports_each_fault_and_sends_no_request():
         ("right", "ca", "doesn't have a known issuer"),
         ("other", "other", f"owner does not match hostname '{HOST}'"),
         ("expired", "ca", "has expired"),
+        ("no-ca", "ca", "was not a CA"),
     ]:
         output = fetch(served, f"--ca-certificate={trusted}.crt")
         assert (output.status, message in output, count_requests(c)) == (5, True, 0), output
@@ -240,3 +252,71 @@ def test_a_damaged_pair_is_refused():
     assert "may have been switched" in c.terminal(create.format("right.key", "right.crt"))
     c.terminal("head -5 right.crt > cut.crt; tail -1 right.crt >> cut.crt")
     assert c.terminal(format_curl("cut", HOST, 443, "203.0.113.1")).status == 77
+
+
+@pytest.mark.parametrize("ending", [" ", "\t", " \r"])
+def test_a_pasted_pair_is_served_and_trusted(ending):
+    c = scene.boot().fork()
+    files = {
+        f"copy.{kind}": c.terminal_session.read_file(f"right.{kind}").replace("\n", f"{ending}\n")
+        for kind in ("crt", "key")
+    }
+    c.terminal("kubectl create secret tls copy --cert=copy.crt --key=copy.key", files=files)
+    c.kubectl(f"create ingress site --class=nginx --rule={HOST}/*=shop:80,tls=copy")
+    c.run(3)
+    for name in ("copy", "right"):
+        assert c.terminal(f"curl -s --cacert {name}.crt https://{HOST}/") == "shop\n"
+
+
+AUTHORITY = "basicConstraints=CA:TRUE"
+# The extensions of a root, of an intermediate CA and of a server. The first of each is valid.
+EXTENSIONS = (
+    [
+        *(
+            AUTHORITY,
+            "",
+            "keyUsage=keyCertSign",
+            "basicConstraints=CA:FALSE",
+            "subjectAltName=DNS:root",
+        ),
+        *(f"{AUTHORITY},pathlen:0", f"{AUTHORITY},pathlen:1"),
+    ],
+    [
+        *(AUTHORITY, "", "keyUsage=keyCertSign", "basicConstraints=CA:FALSE,pathlen:3"),
+        *(f"{AUTHORITY}\nkeyUsage=cRLSign", f"{AUTHORITY}\nextendedKeyUsage=clientAuth"),
+    ],
+    [
+        *("", "extendedKeyUsage=codeSigning", "extendedKeyUsage=anyExtendedKeyUsage"),
+        *("keyUsage=keyCertSign", "keyUsage=keyAgreement", "extendedKeyUsage=serverAuth"),
+    ],
+)
+
+
+@pytest.mark.native
+def test_a_chain_gets_the_verdict_of_openssl_verify(real_files, tmp_path):
+    def run(line):
+        return subprocess.run(
+            ["openssl", *line.split()], cwd=tmp_path, capture_output=True, text=True
+        )
+
+    def sign(depth, extensions):
+        (tmp_path / "ext").write_text(extensions)
+        signer = f"-CA {depth - 1}.crt -CAkey {depth - 1}.key" if depth else "-signkey 0.key"
+        options = f"{signer} {'-extfile ext' * bool(extensions)} -out {depth}.crt"
+        run(f"x509 -req -in {depth}.csr {options}").check_returncode()
+        return (tmp_path / f"{depth}.crt").read_text()
+
+    for n in range(3):
+        key = f"-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout {n}.key"
+        run(f"req -new {key} -subj /CN={n} -out {n}.csr").check_returncode()
+    seen = set()
+    for depth, options in enumerate(EXTENSIONS):
+        for option in options:
+            chosen = [option if n == depth else one[0] for n, one in enumerate(EXTENSIONS)]
+            root, middle, leaf = itertools.starmap(sign, enumerate(chosen))
+            real = run("verify -purpose sslserver -CAfile 0.crt -untrusted 1.crt 2.crt")
+            number = int(re.search(r"error (\d+)", real.stderr)[1]) if real.returncode else 0
+            fault = tls.check_chain(leaf + middle, root, datetime(2020, 1, 1, tzinfo=UTC))
+            assert (tls.VERIFY_ERRORS[fault][1] if fault else 0) == number, chosen
+            seen.add(number)
+    assert seen == {0, 25, 26, 79}

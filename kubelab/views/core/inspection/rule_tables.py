@@ -29,6 +29,8 @@ ROUTE_MISSES = {
 }
 TLS_FAULTS = {
     **dict.fromkeys((tls.SELF_SIGNED, tls.UNKNOWN_ROOT, tls.UNKNOWN_ISSUER), "not trusted"),
+    **dict.fromkeys((tls.NOT_A_CA, tls.LONG_PATH), "invalid issuer"),
+    tls.OTHER_PURPOSE: "not for servers",
     tls.EXPIRED: "expired",
     tls.OTHER_HOST: "another host",
     tls.UNRECOGNIZED_NAME: "rejected",

@@ -103,6 +103,13 @@ def describe_wget_failure(exchange: Exchange, host: str) -> tuple[list[str], int
     start, lines = f"ERROR: The certificate of '{host}'", []
     if tls.EXPIRED in faults:
         lines = [f"{start} is not trusted.", f"{start} has expired.", "The certificate has expired"]
+    elif tls.NOT_A_CA in faults:
+        lines = [
+            f"{start} is not trusted.",
+            f"ERROR: The certificate signer of '{host}' was not a CA.",
+        ]
+    elif faults[0] in (tls.OTHER_PURPOSE, tls.LONG_PATH):
+        lines = [f"{start} is not trusted."]
     elif faults[0] != tls.OTHER_HOST:
         lines = [f"{start} is not trusted.", f"{start} doesn't have a known issuer."]
     if tls.OTHER_HOST in faults:

@@ -20,7 +20,7 @@ from kubelab.api.client.client import Client
 from kubelab.api.client.leaderelection import Candidate
 from kubelab.api.objects import name_of
 from kubelab.cluster.faults import NODE_ROLES, SHARED, get_static_pod_host
-from kubelab.cluster.saving import scripts
+from kubelab.cluster.saving import nfs_volumes, scripts
 from kubelab.cluster.saving.assembly import assemble_world, list_own_machines
 from kubelab.cluster.saving.caches import RULE_WRITERS, StoredObjects
 from kubelab.cluster.saving.generated import regenerate_manifests
@@ -71,8 +71,13 @@ class WorldRestorer:
         self.saved = saved
         self.world: World = assemble_world(saved)
         self._stopped = dict.fromkeys(saved.faults.stopped)
-        self._stored = StoredObjects(Moment(self.world.components["etcd-1"].store))
-        self._machines = {name_of(one.manifest): one for one in list_own_machines(saved)}
+        moment = Moment(self.world.components["etcd-1"].store)
+        self._stored = StoredObjects(moment)
+        self._moves = nfs_volumes.list_moves(moment.list("PersistentVolume"))
+        self._machines = {
+            name_of(one.manifest): nfs_volumes.move_mounts(one, self._moves)
+            for one in list_own_machines(saved)
+        }
         self._running = [
             RunningContainer(self.world.components[f"runtime/{node}"], container)
             for node, machine in self._machines.items()
@@ -182,7 +187,10 @@ class WorldRestorer:
     def _restore_disks(self) -> None:
         self.world.components[FABRIC].storage = checkpoint.copy_volumes(self.saved.network_volumes)
         for node, machine in self._machines.items():
-            checkpoint.restore_disk(self.world.components[f"runtime/{node}"], machine.runtime)
+            runtime = self.world.components[f"runtime/{node}"]
+            checkpoint.restore_disk(runtime, machine.runtime)
+            for source, target in self._moves.items():
+                runtime.disk.merge_volume(source, target)
 
     def _fill_caches(self, name: str) -> None:
         part, stale = self.world.components.get(name), self.saved.stale_caches.get(name, {})

@@ -142,7 +142,7 @@ def test_an_earlier_chapter_keeps_the_files_of_its_moment():
     picture = view.picture()
     assert read_disks(picture) == ["claim files, cat and dog"]
     node = picture.piece("node/node-1")
-    assert picture.piece("disk//network/nas").y > node.y + node.h
+    assert picture.piece("disk//network/nfs:nas").y > node.y + node.h
     for _ in chapters[2:]:
         view.back()
     assert read_disks(view.picture()) == ["claim files, cat"]
@@ -173,7 +173,7 @@ def test_a_disk_without_a_record_is_not_called_empty():
 
 
 def test_a_write_before_a_very_long_wait_is_not_missed(monkeypatch):
-    c, disk = prepare(SHARED).fork(), Disk(Source.CLAIM, "files", "", "/network/nas")
+    c, disk = prepare(SHARED).fork(), Disk(Source.CLAIM, "files", "", "/network/nfs:nas")
     start = len(c.trace)
     assert FileRecords(c, start).find_last(disk).names == ("cat",)
     c.terminal("kubectl exec deploy/gallery -- touch /photos/dog\nskip 20s")

@@ -10,11 +10,12 @@ Upstream: pkg/kubelet/volumemanager/populator, and hostpath, local and csi in pk
 from __future__ import annotations
 
 from collections.abc import Iterator
+from urllib.parse import quote
 
 from kubelab.api.objects import NOTHING, Obj, get, name_of, namespace_of, uid_of
 from kubelab.node.kubelet.object_cache import ObjectCache, ObjectRef
 from kubelab.node.kubelet.volume import contents
-from kubelab.node.runtime.filesystem.disk import NETWORK_PREFIX, Disk
+from kubelab.node.runtime.filesystem.disk import NETWORK_PREFIX, Disk, normalize_path
 
 CLAIM, VOLUME = "PersistentVolumeClaim", "PersistentVolume"
 
@@ -84,6 +85,15 @@ def get_volume_path(persistent: Obj) -> str:
             return str(spec[kind]["path"])
     if "csi" in spec:
         return f"{NETWORK_PREFIX}csi/{spec['csi']['driver']}/{spec['csi']['volumeHandle']}"
+    if "nfs" in spec:
+        # The colon keeps these paths apart from the named ones. An export lies inside its parent.
+        server = quote(spec["nfs"]["server"].lower().removesuffix("."), safe="")
+        return f"{NETWORK_PREFIX}nfs:{server}{normalize_path(spec['nfs']['path'])}".rstrip("/")
+    return get_named_path(persistent)
+
+
+def get_named_path(persistent: Obj) -> str:
+    """Return the path of a volume whose source does not identify its files."""
     return f"{NETWORK_PREFIX}{name_of(persistent)}"
 
 

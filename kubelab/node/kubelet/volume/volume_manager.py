@@ -194,6 +194,10 @@ class VolumeManager:
                 waits[name] = ""
             else:
                 self.places[name] = claims.get_volume_path(persistent)
+                if "nfs" in persistent["spec"]:
+                    # A cluster of 0.14 or earlier may have been saved while this one was deleted.
+                    disk = worker.kubelet.runtime.disk
+                    disk.merge_volume(claims.get_named_path(persistent), self.places[name])
         return waits
 
     def _schedule_retry(self, waits: dict[str, str]) -> None:

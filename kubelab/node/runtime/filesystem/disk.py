@@ -197,6 +197,20 @@ class Disk:
             home[path] = files
         return home[path]
 
+    def merge_volume(self, source: str, target: str) -> None:
+        """Move a volume's files into another. One that conflicts gets its source's name added."""
+        for path in [one for one in self.roots if f"{one}/".startswith(f"{source}/")]:
+            self.roots.setdefault(target + path[len(source) :], self.roots.pop(path))
+        for inner in self.list_volumes_under(source):
+            folder = target + inner[len(source) :]
+            self.ensure_volume(folder)
+            for name, text in self._get_storage(source).pop(inner).items():
+                files, key = self.locate_path(normalize_path(f"{folder}/{name}"))
+                if name.endswith("/") and key:
+                    files.setdefault(f"{key}/", text)
+                elif key and files.setdefault(key, text) != text:
+                    files[f"{key}.{source.rpartition('/')[2]}"] = text
+
     def locate_path(self, path: str) -> tuple[dict[str, str], str]:
         """Return the files of the volume that contains an absolute path, and the path's key in
         it.

@@ -2,6 +2,6 @@
 
 `node_groups.py` defines node groups, and `cluster_snapshot.py` simulates changes to the cluster
 using the scheduler's own filters. `scale_up.py` estimates how many nodes to add, and
-`scale_down.py` finds the nodes that can be removed. Start with `autoscaler.py`, the component that
-runs them every ten seconds.
+`scale_down.py` finds the nodes that can be removed. `findings.py` defines the record of why neither
+happens. Start with `autoscaler.py`, the component that runs them every ten seconds.
 """

@@ -17,8 +17,15 @@ from typing import Any, NamedTuple
 
 from kubelab.addons.autoscaler import narration, scale_down, scale_up, status
 from kubelab.addons.autoscaler.cluster_snapshot import ClusterSnapshot
+from kubelab.addons.autoscaler.findings import (
+    DELETION_CANDIDATE_TAINT,
+    FINDINGS_KEY,
+    Cause,
+    GroupSize,
+    Obstacle,
+)
 from kubelab.addons.autoscaler.node_groups import NodeGroup
-from kubelab.addons.autoscaler.scale_down import RemovalVerdict
+from kubelab.addons.autoscaler.scale_down import Occupancy, RemovalVerdict
 from kubelab.addons.autoscaler.status import NodeCounts
 from kubelab.api.client.events import EventRecorder
 from kubelab.api.formats.yamltext import to_yaml
@@ -65,10 +72,7 @@ TAINTED_SECONDS, EVICT_SECONDS, EVICT_NS = 5, 10, 120 * SECOND
 MAX_SCALE_DOWN_PARALLELISM, MAX_DRAIN_PARALLELISM = 10, 1
 # Pods with a lower priority do not trigger a scale-up.
 LOWEST_PRIORITY = -10
-DELETION_CANDIDATE_TAINT, TO_BE_DELETED_TAINT = (
-    "DeletionCandidateOfClusterAutoscaler",
-    "ToBeDeletedByClusterAutoscaler",
-)
+TO_BE_DELETED_TAINT = "ToBeDeletedByClusterAutoscaler"
 
 
 class NodeDeletion(NamedTuple):
@@ -102,10 +106,11 @@ class ClusterAutoscaler(Scheduler):
         super().start()
         self.recorder = EventRecorder(self, NAME)
         self.daemons = self.inform("apps/v1/DaemonSet")
-        # Unneeded nodes with the time they became unneeded, and unremovable nodes with a recheck
-        # time and reason.
+        # Unneeded nodes with the time they became unneeded, and unremovable nodes with the time
+        # at which they count as candidates again.
         self.unneeded: dict[str, int] = {}
-        self.kept: dict[str, tuple[int, str]] = {}
+        self.kept: dict[str, int] = {}
+        self.undrained: dict[str, int] = {}
         self.leaving: dict[str, NodeDeletion] = {}
         self.grown_ns = self.now - 2 * AFTER_GROWTH_NS
         self.told: dict[str, Any] = {}
@@ -155,6 +160,7 @@ class ClusterAutoscaler(Scheduler):
         self.note(group=group.name)
         for name in self._reserve_machines(group, group.least - self.get_group_size(group.name)):
             self.after(0, "deliver", name)
+        self._record_findings({}, {})
         if any(is_marked_unschedulable(pod) for pod in self.lister.list("v1/Pod")):
             self.await_next_scan()
 
@@ -196,7 +202,7 @@ class ClusterAutoscaler(Scheduler):
             return None
         # A node is removed only once it has been unneeded for strictly longer than the threshold.
         moments = [since + UNNEEDED_NS + 1 for since in self.unneeded.values()]
-        moments += [until for until, _ in self.kept.values() if until]
+        moments += self.kept.values()
         ends = [at for at in (*moments, self.grown_ns + AFTER_GROWTH_NS) if at > self.now]
         return RoutineTimer(SCAN_SECONDS * SECOND, min(ends, default=None))
 
@@ -220,9 +226,13 @@ class ClusterAutoscaler(Scheduler):
         if not (self.running and self.daemons.synced):
             return
         sketch = ClusterSnapshot(self)
+        nodes = filter(None, map(self.cache.get, self.machines))
+        occupancies = {node.name: Occupancy.of(node) for node in nodes}
+        unhelped: dict[str, list[Cause]] = {}
+        staying: dict[str, Cause] = {}
         try:
             self._add_upcoming_nodes(sketch)
-            waiting = self._filter_out_schedulable(sketch)
+            waiting, expendable = self._filter_out_schedulable(sketch)
             self.busy = bool(waiting)
             young = waiting and self.now < NEW_POD_DELAY_NS + min(
                 map(_get_creation_time_ns, waiting)
@@ -230,12 +240,34 @@ class ClusterAutoscaler(Scheduler):
             if young:
                 self.await_next_scan()
             elif waiting:
-                self._scale_up(sketch, waiting)
+                unhelped = self._scale_up(sketch, waiting)
             if not young:
-                self._scale_down(sketch)
+                staying = self._scale_down(sketch)
         finally:
             sketch.revert_to()
+        unhelped |= {pod.key: [Cause(Obstacle.EXPENDABLE)] for pod in expendable}
+        self._record_findings(
+            {name: (occupancies[name], staying[name]) for name in staying}, unhelped
+        )
         self._update_status()
+
+    def _record_findings(
+        self, nodes: dict[str, tuple[Occupancy, Cause]], pods: dict[str, list[Cause]]
+    ) -> None:
+        """Record the groups, why their nodes stay, and why none is added for some pods."""
+        findings = {
+            "groups": [
+                GroupSize(name, self.get_group_size(name), group.least, group.most)._asdict()
+                for name, group in self.pools.items()
+            ],
+            "members": self.machines,
+            "nodes": {
+                name: {"pods": occupancy.pods, **occupancy.attribute(cause).to_record()}
+                for name, (occupancy, cause) in nodes.items()
+            },
+            "pods": {key: [one.to_record() for one in causes] for key, causes in pods.items()},
+        }
+        self.note(**{FINDINGS_KEY: freeze(findings)})
 
     def _add_upcoming_nodes(self, sketch: ClusterSnapshot) -> None:
         """Add upcoming nodes to the snapshot, for at most 15 minutes after they were requested."""
@@ -281,14 +313,19 @@ class ClusterAutoscaler(Scheduler):
 
     # Scaling up.
 
-    def _filter_out_schedulable(self, sketch: ClusterSnapshot) -> list[PodInfo]:
-        """Return the unschedulable pods that do not fit on any existing or upcoming node."""
-        pending = []
+    def _filter_out_schedulable(
+        self, sketch: ClusterSnapshot
+    ) -> tuple[list[PodInfo], list[PodInfo]]:
+        """Return the pods that fit on no existing or upcoming node, and the expendable ones."""
+        pending, expendable = [], []
         for queued in self.queue.pods.values():
             pod, obj = queued.pod, self.lister.get("v1/Pod", queued.pod.key)
             if obj is None or pod.terminating or not is_marked_unschedulable(obj):
                 continue
-            if is_daemon(pod) or pod.priority < LOWEST_PRIORITY:
+            if is_daemon(pod):
+                continue
+            if pod.priority < LOWEST_PRIORITY:
+                expendable.append(pod)
                 continue
             nominated = get(obj, "status", "nominatedNodeName")
             if nominated and self.cache.get(nominated):
@@ -306,23 +343,22 @@ class ClusterAutoscaler(Scheduler):
                 sketch.add_pod(pod, name)
             else:
                 unschedulable.append(pod)
-        return unschedulable
+        return unschedulable, expendable
 
-    def _scale_up(self, sketch: ClusterSnapshot, waiting: list[PodInfo]) -> None:
-        """Scale up the best node group, or record an Event on each pod explaining why none would
-        help.
-        """
+    def _scale_up(self, sketch: ClusterSnapshot, waiting: list[PodInfo]) -> dict[str, list[Cause]]:
+        """Scale up the best node group, and return why none would help some of the pods."""
         sizes = {name: self.get_group_size(name) for name in self.pools}
         groups = list(self.pools.values())
-        options, reasons = scale_up.compute_expansion_options(
+        options, causes = scale_up.compute_expansion_options(
             sketch, waiting, sizes, groups, self._build_template_node
         )
         if not options:
             self.note(waiting=len(waiting))
             for pod in waiting:
-                text = f"pod didn't trigger scale-up: {reasons.get(pod.key, '')}"
+                reasons = scale_up.format_causes(causes.get(pod.key, ()))
+                text = f"pod didn't trigger scale-up: {reasons}"
                 self.recorder.event(pod.obj, "Normal", "NotTriggerScaleUp", text)
-            return
+            return causes
         least = min(option.waste for option in options)
         best = [option for option in options if option.waste == least]
         option = best[0] if len(best) == 1 else self.chance.choice(best)
@@ -346,30 +382,39 @@ class ClusterAutoscaler(Scheduler):
         message = f"pod triggered scale-up: [{{{group.name} {size}->{new} (max: {group.most})}}]"
         for pod in option.pods:
             self.recorder.event(pod.obj, "Normal", "TriggeredScaleUp", message)
+        return causes
 
     # Scaling down.
 
-    def _scale_down(self, sketch: ClusterSnapshot) -> None:
-        """Find the unneeded nodes, and remove those that have been unneeded for long enough."""
+    def _scale_down(self, sketch: ClusterSnapshot) -> dict[str, Cause]:
+        """Remove the nodes that have been unneeded for long enough, and return why others stay."""
         budgets = [
             DisruptionBudget(one) for one in self.lister.list("policy/v1/PodDisruptionBudget")
         ]
         gone: dict[str, None] = dict.fromkeys(self.leaving)
         free: list[RemovalVerdict] = []
+        causes: dict[str, Cause] = {}
         for name in self.machines:
             node = self.cache.get(name)
             if node is None or name in self.coming or name in self.leaving:
                 continue
-            until, _ = self.kept.get(name, (0, ""))
-            if until > self.now:
-                continue
+            mark = len(sketch.undoes)
             verdict = scale_down.simulate_node_removal(
                 sketch, node, budgets, self.now, lambda other: other not in gone
             )
-            if verdict.why:
-                self.kept[name] = (self.now + RECHECK_NS if verdict.lasts else 0, verdict.why)
+            if (until_ns := self.kept.get(name, 0)) > self.now:
+                # Upstream skips such a node. The simulation only keeps its recorded cause current.
+                sketch.revert_to(mark)
+                has_failed = self.undrained.get(name) == until_ns
+                obstacle = Obstacle.DRAIN_FAILED if has_failed else Obstacle.RECHECK
+                causes[name] = verdict.why or Cause(obstacle, Obj(until_ns=until_ns))
                 continue
-            self.kept.pop(name, None)
+            self.kept[name] = self.now + RECHECK_NS if verdict.lasts else 0
+            if verdict.why:
+                causes[name] = verdict.why
+                continue
+            for budget in budgets:
+                budget.allowed -= sum(map(budget.covers, verdict.pods))
             gone[name] = None
             free.append(verdict)
         before = self.unneeded
@@ -388,14 +433,37 @@ class ClusterAutoscaler(Scheduler):
         self.cleans = False
         for name in before | self.unneeded:
             self._hold_if_unneeded(name)
+        return causes | {name: self._explain_delay(name) for name in self.unneeded}
+
+    def _explain_delay(self, name: str) -> Cause:
+        """Return why a node that is unneeded has not been removed in this scan."""
+        group = self.pools[self.machines[name]]
+        if self._count_staying(group) <= group.least:
+            return Cause(Obstacle.MINIMUM, Obj(group=group.name, count=group.least))
+        removal_ns, cooldown_ns = self._get_removal_ns(name), self.grown_ns + AFTER_GROWTH_NS
+        if max(removal_ns, cooldown_ns) <= self.now:
+            return Cause(Obstacle.QUEUED)
+        if cooldown_ns > removal_ns:
+            obstacle, wait_ns = Obstacle.COOLDOWN, AFTER_GROWTH_NS
+        else:
+            obstacle, wait_ns = Obstacle.UNNEEDED, removal_ns - self.unneeded[name]
+        minutes = wait_ns // (60 * SECOND)
+        return Cause(obstacle, Obj(until_ns=self._get_due_scan_ns(name), minutes=minutes))
+
+    def _count_staying(self, group: NodeGroup) -> int:
+        leaving = sum(self.machines[name] == group.name for name in self.leaving)
+        return self.get_group_size(group.name) - leaving
+
+    def _get_due_scan_ns(self, name: str) -> int:
+        """Return the time of the first scan that may remove an unneeded node."""
+        due_ns = max(self._get_removal_ns(name), self.grown_ns + AFTER_GROWTH_NS)
+        return round_up_to_tick(self.due_ns, SCAN_SECONDS, due_ns)
 
     def _hold_if_unneeded(self, name: str) -> None:
         """Record when a node will be removed, unless its group has to keep it."""
         group = self.pools.get(self.machines.get(name, ""))
         if name in self.unneeded and group and self.get_group_size(group.name) > group.least:
-            due_ns = max(self._get_removal_ns(name), self.grown_ns + AFTER_GROWTH_NS)
-            until_ns = round_up_to_tick(self.due_ns, SCAN_SECONDS, due_ns)
-            self.hold(Subject("Node", name), Reason.UNNEEDED, until_ns=until_ns)
+            self.hold(Subject("Node", name), Reason.UNNEEDED, until_ns=self._get_due_scan_ns(name))
         else:
             self.release(Subject("Node", name), "unneeded")
 
@@ -412,13 +480,10 @@ class ClusterAutoscaler(Scheduler):
         drained = sum(bool(one.pods) for one in self.leaving.values())
         for one in sorted(due, key=lambda one: bool(one.pods)):
             group = self.pools[self.machines[one.node]]
-            staying = self.get_group_size(group.name) - sum(
-                self.machines[name] == group.name for name in self.leaving
-            )
             full = len(self.leaving) >= MAX_SCALE_DOWN_PARALLELISM or (
                 one.pods and drained >= MAX_DRAIN_PARALLELISM
             )
-            if staying <= group.least or full:
+            if self._count_staying(group) <= group.least or full:
                 continue
             self.promote()
             self.note(removes=one.node, pods=len(one.pods))
@@ -516,7 +581,7 @@ class ClusterAutoscaler(Scheduler):
         if node is not None:
             text = "failed to drain the node, aborting ScaleDown"
             self.recorder.event(node, "Warning", "ScaleDownFailed", text)
-        self.kept[name] = (self.now + RECHECK_NS, "its pods could not be evicted")
+        self.kept[name] = self.undrained[name] = self.now + RECHECK_NS
         self._set_taint(name, TO_BE_DELETED_TAINT, "NoSchedule", False)
 
     def _delete_node(self, name: str, leaving: NodeDeletion) -> None:
@@ -532,6 +597,8 @@ class ClusterAutoscaler(Scheduler):
         self.note(removed=name)
         del self.leaving[name], self.machines[name]
         self.kept.pop(name, None)
+        self.undrained.pop(name, None)
+        self._record_findings({}, {})
         self.delete_machine(name)
         self.delete("v1/Node", "", name, reply="on_node_marked", context=(name,))
 

@@ -1,12 +1,6 @@
 """Finds unneeded nodes: those with low utilization whose pods fit elsewhere.
 
-## Pods that keep a node
-
-A pod blocks the removal of its node if it has no controller, uses `emptyDir` or `hostPath`, is
-protected by a PodDisruptionBudget, or is in `kube-system` without one and less than an hour old.
-The annotation `cluster-autoscaler.kubernetes.io/safe-to-evict` overrides these rules. A blocked
-node is checked again after five minutes. The annotation's value `on-completion` and custom
-controllers are not simulated.
+docs/reference/autoscaling.md lists what keeps a node.
 
 Upstream: core/scaledown (eligibility and planner) and simulator/drainability/rules in
 cluster-autoscaler.
@@ -15,10 +9,12 @@ cluster-autoscaler.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from math import ceil
 from typing import NamedTuple
 
 from kubelab.addons.autoscaler.cluster_snapshot import ClusterSnapshot
-from kubelab.api.objects import NOTHING, annotations_of, controller_of, get
+from kubelab.addons.autoscaler.findings import Cause, Obstacle
+from kubelab.api.objects import NOTHING, Obj, annotations_of, controller_of, get
 from kubelab.control_plane.scheduler.backend.cache import NodeInfo
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo
 from kubelab.control_plane.scheduler.preemption.select_victims import DisruptionBudget
@@ -66,36 +62,43 @@ def needs_rescheduling(pod: PodInfo) -> bool:
     return not (is_mirror(pod.obj) or (owner is not None and owner["kind"] == "DaemonSet"))
 
 
-def find_blocking_reason(pod: PodInfo, budgets: Iterable[DisruptionBudget], now: int) -> str:
-    """Return the reason why a pod blocks the removal of its node, or an empty string."""
+def find_blocking_reason(
+    pod: PodInfo, budgets: Iterable[DisruptionBudget], now: int
+) -> Cause | None:
+    """Return the reason why a pod blocks the removal of its node, if it does."""
     annotations, owner = annotations_of(pod.obj), controller_of(pod.obj)
     if annotations.get(SAFE) == "true":
-        return ""
+        return None
     guards = [budget for budget in budgets if budget.covers(pod)]
     if owner is None or owner["kind"] not in REPLICATED:
-        return f"{pod.key} is not replicated"
+        return Cause(Obstacle.NOT_REPLICATED, Obj(pod=pod.key, owner=get(owner, "kind") or ""))
     created = get(pod.obj, "metadata", "creationTimestamp")
     young = bool(created) and parse_timestamp(created) + SYSTEM_NS >= now
     if pod.namespace == "kube-system" and not guards and young:
-        return f"non-daemonset, non-mirrored, non-pdb-assigned kube-system pod present: {pod.name}"
+        until_ns = parse_timestamp(created) + SYSTEM_NS + 1
+        return Cause(Obstacle.SYSTEM_POD, Obj(pod=pod.key, until_ns=until_ns))
     if annotations.get(SAFE) == "false":
-        return f"pod annotated as not safe to evict present: {pod.name}"
-    if _has_local_storage(pod):
-        return f"pod with local storage present: {pod.name}"
-    if any(budget.allowed < 1 for budget in guards):
-        return f"not enough pod disruption budget to move {pod.key}"
-    return ""
+        return Cause(Obstacle.NOT_SAFE, Obj(pod=pod.key))
+    if volume := _find_local_volume(pod):
+        kind = "hostPath" if "hostPath" in volume else "emptyDir"
+        return Cause(Obstacle.LOCAL_STORAGE, Obj(pod=pod.key, volume=volume["name"], kind=kind))
+    for budget in guards:
+        if budget.allowed < 1:
+            key = f"{budget.namespace}/{budget.name}"
+            return Cause(Obstacle.BUDGET, Obj(pod=pod.key, budget=key))
+    return None
 
 
-def _has_local_storage(pod: PodInfo) -> bool:
-    """Return whether a pod uses local storage that would be lost on another node."""
+def _find_local_volume(pod: PodInfo) -> Obj | None:
+    """Return a volume of a pod whose contents would be lost on another node."""
     excepted = annotations_of(pod.obj).get(SAFE_VOLUMES, "").split(",")
-    for volume in get(pod.obj, "spec", "volumes", default=NOTHING):
+    volumes: Iterable[Obj] = get(pod.obj, "spec", "volumes", default=NOTHING)
+    for volume in volumes:
         empty = volume.get("emptyDir")
         local = "hostPath" in volume or (empty is not None and empty.get("medium") != "Memory")
         if local and volume["name"] not in excepted:
-            return True
-    return False
+            return volume
+    return None
 
 
 class RemovalVerdict(NamedTuple):
@@ -104,9 +107,32 @@ class RemovalVerdict(NamedTuple):
     node: str
     use: Utilization = Utilization(0, 0)
     pods: tuple[PodInfo, ...] = ()
-    why: str = ""
+    why: Cause | None = None
     # Whether the reason is cached instead of being checked again in the next scan.
     lasts: bool = False
+
+
+class Occupancy(NamedTuple):
+    """What a node really runs, before a scan has placed other pods on it in the snapshot."""
+
+    use: Utilization
+    pods: tuple[str, ...]
+
+    @classmethod
+    def of(cls, node: NodeInfo) -> Occupancy:
+        return cls(calculate_utilization(node), tuple(sorted(pod.key for pod in node.pods)))
+
+    def attribute(self, cause: Cause) -> Cause:
+        """Blame the node's own pods only if the cause does not lie with those placed on it."""
+        if cause.obstacle is Obstacle.UTILIZED:
+            if self.use.highest <= UTILIZATION_THRESHOLD:
+                return Cause(Obstacle.DESTINATION)
+            # Rounded up, so that a share above the threshold never reads as equal to it.
+            percent = ceil(round(self.use.highest * 100, 6))
+            return Cause(Obstacle.UTILIZED, Obj(percent=percent, resource=self.use.resource))
+        if "pod" in cause.values and cause.values["pod"] not in self.pods:
+            return Cause(Obstacle.DESTINATION)
+        return cause
 
 
 def simulate_node_removal(
@@ -120,14 +146,17 @@ def simulate_node_removal(
     snapshot.
     """
     use = calculate_utilization(node)
-    if annotations_of(node.obj or {}).get(DISABLED) == "true":
-        return RemovalVerdict(node.name, why="scale-down is disabled by its annotation")
+    # The scheduler's cache ignores changes to annotations, so these come from the informers.
+    lister = sketch.scheduler.lister
+    if annotations_of(lister.get("v1/Node", node.name) or {}).get(DISABLED) == "true":
+        return RemovalVerdict(node.name, why=Cause(Obstacle.DISABLED))
     if use.highest > UTILIZATION_THRESHOLD:
-        share = f"{use.highest:.0%}"
-        return RemovalVerdict(node.name, why=f"its pods request {share} of its {use.resource}")
-    pods = [pod for pod in node.pods if needs_rescheduling(pod)]
+        return RemovalVerdict(node.name, why=Cause(Obstacle.UTILIZED))
+    # A simulation that is reverted changes the order of the node's pods.
+    pods = sorted(filter(needs_rescheduling, node.pods), key=lambda pod: pod.key)
     for pod in pods:
-        if why := find_blocking_reason(pod, budgets, now):
+        current = pod._replace(obj=lister.get("v1/Pod", pod.key) or pod.obj)
+        if why := find_blocking_reason(current, budgets, now):
             return RemovalVerdict(node.name, why=why, lasts=True)
     mark = len(sketch.undoes)
     for pod in pods:
@@ -138,10 +167,8 @@ def simulate_node_removal(
         name = sketch.find(free, [other for other in names if other != node.name])
         if not name:
             sketch.revert_to(mark)
-            return RemovalVerdict(node.name, why=f"{pod.key} fits on no other node", lasts=True)
+            why = Cause(Obstacle.NO_ROOM, Obj(pod=pod.key))
+            return RemovalVerdict(node.name, why=why, lasts=True)
         sketch.add_pod(free, name)
-    for pod in pods:
-        for budget in budgets:
-            budget.allowed -= budget.covers(pod)
     sketch.remove_node(node.name)
     return RemovalVerdict(node.name, use, tuple(pods))

@@ -11,12 +11,14 @@ cluster-autoscaler.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from typing import NamedTuple
 
 from kubelab.addons.autoscaler.cluster_snapshot import ClusterSnapshot
+from kubelab.addons.autoscaler.findings import Cause, Obstacle
 from kubelab.addons.autoscaler.node_groups import NodeGroup
-from kubelab.api.objects import controller_of
+from kubelab.api.objects import Obj, controller_of, freeze
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo
 from kubelab.control_plane.scheduler.framework.resources import Resources
 from kubelab.control_plane.scheduler.whatif.trial import NewNode
@@ -36,12 +38,10 @@ class Option(NamedTuple):
 
 
 class ScaleUpPlan(NamedTuple):
-    """The possible scale-ups, and for each pod that none would help, the reasons with their
-    counts.
-    """
+    """The possible scale-ups, and for each pod that none would help, the reason of each group."""
 
     options: list[Option]
-    reasons: dict[str, str]
+    causes: dict[str, list[Cause]]
 
 
 def group_equivalent_pods(pods: Iterable[PodInfo]) -> list[list[PodInfo]]:
@@ -63,12 +63,12 @@ def compute_expansion_options(
     """Compute the scale-up that each node group could offer the pending pods."""
     equivalence_groups = group_equivalent_pods(waiting)
     options, helped = [], dict[str, None]()
-    refused: dict[str, dict[str, int]] = {pods[0].key: {} for pods in equivalence_groups}
-    full = 0
+    refused: dict[str, list[Cause]] = {pods[0].key: [] for pods in equivalence_groups}
+    full = []
     for group in groups:
         room = group.most - sizes[group.name]
         if room <= 0:
-            full += 1
+            full.append(Cause(Obstacle.MAXIMUM, Obj(group=group.name, count=group.most)))
             continue
         mark, fitting = len(sketch.undoes), []
         name = sketch.add(template(group, f"template-node-for-{group.name}"))
@@ -78,20 +78,21 @@ def compute_expansion_options(
                 fitting.append(pods)
                 helped[pods[0].key] = None
                 continue
-            for reason in status.reasons:
-                counts = refused[pods[0].key]
-                counts[reason] = counts.get(reason, 0) + 1
+            values = freeze({"group": group.name, "reasons": status.reasons})
+            refused[pods[0].key].append(Cause(Obstacle.MISFIT, values))
         sketch.revert_to(mark)
         option = _binpack(sketch, group, room, fitting, template)
         if option.number:
             options.append(option)
-    reasons: dict[str, str] = {}
-    for pods in equivalence_groups:
-        if pods[0].key not in helped:
-            counts = refused[pods[0].key] | ({FULL: full} if full else {})
-            message = ", ".join(f"{count} {reason}" for reason, count in counts.items())
-            reasons |= {pod.key: message for pod in pods}
-    return ScaleUpPlan(options, reasons)
+    unhelped = (pods for pods in equivalence_groups if pods[0].key not in helped)
+    causes = {pod.key: refused[pods[0].key] + full for pods in unhelped for pod in pods}
+    return ScaleUpPlan(options, causes)
+
+
+def format_causes(causes: Iterable[Cause]) -> str:
+    """Count the groups for each reason, as the Event on a pod does."""
+    counts = Counter(reason for one in causes for reason in one.values.get("reasons", (FULL,)))
+    return ", ".join(f"{count} {reason}" for reason, count in counts.items())
 
 
 def _binpack(

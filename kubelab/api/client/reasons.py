@@ -848,9 +848,16 @@ REASONS: dict[str, Reason] = {
         "{pods:pending pod} would then fit",
         label="Scale-up",
     ),
-    "remove-node": Reason("", "removes {key}", "the cluster has not needed it for a while"),
+    "remove-node": Reason(
+        "",
+        "removes {key}",
+        "it has been unneeded for long enough",
+        detail="a node is unneeded while its pods request at most half of it and fit elsewhere",
+    ),
     "mark-unneeded-node": Reason(
-        "", "taints {key} as a candidate for removal", "the cluster does not need it"
+        "",
+        "taints {key} as a candidate for removal",
+        "its pods request at most half of it, and the other nodes have room for them",
     ),
     "keep-node": Reason("", "removes its taint {taint} from {key}"),
     # Leader election.

@@ -14,6 +14,7 @@ from kubelab.explain.endings.comparison import Comparison, State, find_action
 from kubelab.explain.endings.connections import Prober
 from kubelab.explain.endings.drains import add_drain_facts
 from kubelab.explain.endings.effects import list_effects
+from kubelab.explain.endings.node_groups import find_node_scaling
 from kubelab.explain.endings.record import Clients, Effect, EffectKind, Ending, Fact, Rank
 from kubelab.explain.endings.scaling import iter_scaling_effects
 from kubelab.explain.endings.stalls import list_stalls
@@ -114,6 +115,7 @@ class EndingBuilder:
         ending = ending._replace(clues=_find_internal_error(story, ending) or ending.clues)
         ending = ending._replace(other_clues=find_other_clues(story, ending))
         ending = ending._replace(
+            node_scaling=find_node_scaling(story),
             api_failure=repairs.find_api_failure(story, is_repair=is_repair),
             first_repair=repairs.find_first_repair(story, ending),
             replaces_partition=components.has_replaced_partition(story),

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from enum import Enum, IntEnum, auto
 from typing import TYPE_CHECKING, NamedTuple
 
+from kubelab.addons.autoscaler.findings import Cause
 from kubelab.api.helpers.links.record import Miss
 from kubelab.api.objects import Obj
 from kubelab.explain.health.links.mends import Mend
@@ -239,6 +240,14 @@ class Stall(NamedTuple):
     symptom: Problem | None = None
 
 
+class NodeScaling(NamedTuple):
+    """Why the cluster autoscaler adds no node for the story's pods, and why it keeps some nodes."""
+
+    pending: tuple[Cause, ...]
+    kept: tuple[tuple[str, Cause], ...]
+    now_ns: int
+
+
 Finding = Change | Effect | Connection
 
 
@@ -262,6 +271,7 @@ class Ending(NamedTuple):
         missed: The earlier problem of an app that the action may have been meant to end.
         miss: The broken link behind the headline. A task's endings have none.
         mend: The remedy for that link, if it is likely to be a slip.
+        node_scaling: Why the node groups stay as they are. A task's endings do not say.
     """
 
     change: Change
@@ -283,6 +293,7 @@ class Ending(NamedTuple):
     missed: Effect | None = None
     miss: Miss | None = None
     mend: Mend | None = None
+    node_scaling: NodeScaling | None = None
 
     @property
     def headline(self) -> Finding:

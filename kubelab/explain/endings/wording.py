@@ -9,6 +9,7 @@ from typing import cast
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.links.record import Grade, Miss
+from kubelab.explain.apps.node_groups import IN_USE, describe_kept_node, describe_no_scale_up
 from kubelab.explain.captions import Caption
 from kubelab.explain.endings.comparison import is_system
 from kubelab.explain.endings.components import PODS_SPARED, find_etcd_state
@@ -195,7 +196,7 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
     limits = [describe_fact(one) for one in ending.clues if "is_limit" in one.values]
     # Before anything that could sound like the manifest's fault.
     parts = [*((Need.ROOT, text) for text in limits), (need, cause), *details]
-    parts += [*_iter_clues(ending), *_iter_results(ending)]
+    parts += [*_iter_clues(ending), *_iter_results(ending), *_iter_node_scaling(ending)]
     parts += [(Need.OUTAGE, describe_fact(one)) for one in ending.change.access]
     parts += _iter_unrepaired(ending)
     if ending.replaces_partition:
@@ -268,6 +269,18 @@ def _iter_clues(ending: Ending) -> Iterator[Sentence]:
     """Yield the deciding setting. A mere quotation yields to what clients notice."""
     for fact in (one for one in ending.clues if "is_limit" not in one.values):
         yield Need.SETTING if fact.name == "setting" else Need.QUOTATION, describe_fact(fact)
+
+
+def _iter_node_scaling(ending: Ending) -> Iterator[Sentence]:
+    if (scaling := ending.node_scaling) is None:
+        return
+    if scaling.pending:
+        # The picture shows why the pods fit on no node, but not why they get no new one.
+        yield Need.MISS, describe_no_scale_up(scaling.pending)
+    for at, (node, cause) in enumerate(scaling.kept):
+        is_news = cause.obstacle not in IN_USE and not ending.headline.problem
+        need = Need.DETAIL if at else Need.ROOT if is_news else Need.PROBLEM
+        yield need, describe_kept_node(node, cause, scaling.now_ns)
 
 
 def _iter_drain_results(ending: Ending) -> Iterator[Sentence]:

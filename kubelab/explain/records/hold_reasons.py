@@ -653,7 +653,7 @@ HOLD_REASONS: dict[str, HoldReason] = {
     ),
     # The subject has no kind.
     Reason.SCAN: _timer(
-        "Autoscaler",
+        "Node scan",
         "the cluster autoscaler has yet to look at the pending pods",
         "for its next scan",
         "It looks for pods that fit on no node every 10 s.",
@@ -662,9 +662,10 @@ HOLD_REASONS: dict[str, HoldReason] = {
         "Provisioning", "the cloud is starting {subject}", "for the cloud to start a node"
     ),
     Reason.UNNEEDED: _timer(
-        "Autoscaler",
+        "Unneeded node",
         "{subject} is removed once it has been unneeded for long enough",
-        "before it resizes the cluster",
+        "before it removes a node",
+        "A Ready node must be unneeded for 10 minutes, and no node may be added in that time.",
     ),
     # The control plane. The subject is the Lease.
     Reason.LEASE: HoldReason(

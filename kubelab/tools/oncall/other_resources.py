@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj, get, key_of, name_of, namespace_of
+from kubelab.explain.apps.node_groups import describe_cause, describe_kept_node, find_scan
 from kubelab.explain.health.inference import is_ready
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.records.reason_names import Reason
@@ -35,10 +36,12 @@ def diagnose_node(case: Case, node: Obj) -> Answer:
     count = f"It has {format_count(len(pods), 'pod')}."
     if reason := coverage.explain_why_missing(case.facts, "Pod"):
         count = f"Its pods are unknown, because {reason}."
+    scaling = _explain_stay(case, name, pods)
     if problem := case.problems.find_for(node):
         state = NODE_STATES.get(problem.reason, "Degraded") if is_ready(node) else "NotReady"
         answer = case.explain(about, state, problem)
-        return answer._replace(notes=(f"It has been reported {status}. {count}", *answer.notes))
+        notes = (f"It has been reported {status}. {count}", *answer.notes, *scaling)
+        return answer._replace(notes=notes)
     rows = get(node, "status", "conditions", default=())
     reasons = [
         f"{row['type']}: {row.get('message', '')}"
@@ -49,7 +52,25 @@ def diagnose_node(case: Case, node: Obj) -> Answer:
     taints = get(node, "spec", "taints", default=())
     reasons += [f"it has the taint {taint['key']}:{taint['effect']}" for taint in taints]
     accepts = "" if reasons else " and accepts new pods"
-    return Answer(about, state, f"node {name} has been {status}{accepts}. {count}", tuple(reasons))
+    says = f"node {name} has been {status}{accepts}. {count}"
+    return Answer(about, state, says, tuple(reasons), notes=scaling)
+
+
+def _explain_stay(case: Case, node: str, pods: list[Obj]) -> tuple[str, ...]:
+    """Say why the cluster autoscaler does not remove a node, if the cluster has one."""
+    moment, now_ns = len(case.cluster.trace), case.cluster.world.now
+    if (scan := find_scan(case.cluster, moment)) is None:
+        return ()
+    if not scan.get_group(node):
+        return ("It is in no node group, so the cluster autoscaler never removes it.",)
+    if (cause := scan.find_node_cause(node)) is None:
+        return ()
+    if node in scan.list_current(case.cluster, moment, pods):
+        return (f"{describe_kept_node(node, cause, now_ns)}.",)
+    return (
+        f"The cluster autoscaler has not scanned it since the latest change. Before that, it kept "
+        f"the node because {describe_cause(cause, now_ns)}.",
+    )
 
 
 def diagnose_claim(case: Case, claim: Obj) -> Answer:

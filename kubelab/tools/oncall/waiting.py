@@ -20,6 +20,7 @@ from kubelab.control_plane.scheduler.decision import Decision
 from kubelab.control_plane.scheduler.preemption.obstacles import WAITING, find_obstacle
 from kubelab.control_plane.scheduler.tally import tally_decision
 from kubelab.control_plane.scheduler.whatif.decide import preview_decision
+from kubelab.explain.apps.node_groups import describe_no_scale_up, find_scan
 from kubelab.explain.health.clues import list_default_requests
 from kubelab.explain.health.inference import Stored, get_message
 from kubelab.explain.readers.affinity import AffinityReader
@@ -149,6 +150,10 @@ def _compare_with_scheduler(pod: Obj, decision: Any) -> tuple[str, ...]:
 
 def _describe_autoscaler_decision(cluster: ClusterLike, pod: Obj) -> tuple[str, ...]:
     """Report the cluster autoscaler's decision for the pod, if there is one."""
+    scan = find_scan(cluster, len(cluster.trace))
+    if scan and (causes := scan.list_pod_causes(pod)):
+        return (f"{describe_no_scale_up(causes)}.",)
+    # A real cluster's autoscaler leaves only its Events.
     stored = Stored(cluster.moment(), cluster.world.now)
     event = stored.find_event(pod, ("TriggeredScaleUp", "NotTriggerScaleUp"))
     return (f"The cluster autoscaler reported: {get_message(event)}.",) if event else ()

@@ -31,6 +31,7 @@ from kubelab.views.architecture_view.facts.cards import Cards
 from kubelab.views.architecture_view.facts.control_loop import describe_control_loop
 from kubelab.views.architecture_view.facts.disk_rows import list_disks
 from kubelab.views.architecture_view.facts.gauges import add_readings
+from kubelab.views.architecture_view.facts.node_groups import describe_node_groups
 from kubelab.views.architecture_view.facts.pod_marks import (
     list_gone_pods,
     list_waiting_pods,
@@ -284,7 +285,9 @@ def _read_state(
     rank_pods([*drawn, *gone], topic, step_pods)
     disks = list_disks([*drawn, *gone], story, topic)
     arithmetic = add_readings(drawn, story, topic)
+    groups, stays = describe_node_groups(story, pods)
     for row, node in zip(node_rows, nodes, strict=True):
+        row["stay"] = stays.get(row["name"], [])
         if row["detailed"]:
             row["gone"] = [one for one in gone if one["node"] == row["name"]]
             row |= describe_allocation(node, pods, colors)
@@ -320,6 +323,7 @@ def _read_state(
         "unscheduled": compute("count", *(cite_object(pod, "spec", "nodeName") for pod in queue)),
         "tray": tray,
         "nodes": node_rows,
+        **({"node_groups": groups} if groups else {}),
         "disks": disks,
         "arithmetic": arithmetic,
         "services": services,
@@ -390,6 +394,7 @@ def _describe_story(
         "other_pods": stored.count_other_pods(),
         "card_names": [list(one) for one in stored.list_names()],
         "refusal": refusal,
+        "has_ending": story.ending is not None,
         "is_unanswered": obstacles.is_unanswered(story),
         "pod_trouble": obstacles.describe_pod_trouble(story, waiting),
         "machine_change": obstacles.describe_machine_change(story),
@@ -500,6 +505,7 @@ def _describe_node(node: Obj, pods: list[Frame], outages: Outages) -> Frame:
         "status": status,
         "short_statuses": short,
         "taints": taints,
+        "is_cordoned": is_cordoned,
         "restrictions": _describe_restrictions(effects, is_cordoned=is_cordoned),
         "failed": has_failed,
         "zone": get(node, "metadata", "labels", ZONE, default=""),

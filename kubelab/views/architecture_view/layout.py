@@ -24,6 +24,8 @@ GAP, LANE = 10, 24
 PATH_LANE = 12
 # The relative widths of the cards in the top row.
 CARD_WIDTHS = {"you": 72, "controller-manager": 244, "scheduler": 214, "add-ons": 160}
+# The cluster autoscaler's name needs more room than other add-ons, and an HPA's formula keeps its.
+NODE_GROUP_CARD_WIDTHS = {"you": 64, "controller-manager": 250, "scheduler": 184, "add-ons": 202}
 COLUMN_WIDTH, COLUMN_SHARE, SHORT_COLUMN_HEIGHT = 224, 0.25, 100
 MIN_NODE_WIDTH = 120
 # What a node needs around its name, including its power switch.
@@ -97,6 +99,7 @@ class Layout:
         nodes: The nodes that are drawn in detail.
         has_fleet: Whether all nodes are also drawn as tiles.
         has_network: Whether there are Services or clients to draw.
+        has_node_groups: Whether the cluster autoscaler is among the add-ons.
         has_shelf: Whether there are disks that belong to no node.
         zones: The zone of each of `nodes`, if they are grouped by zone.
         has_zonal_disks: Whether these zones have disks.
@@ -111,6 +114,7 @@ class Layout:
         *,
         has_fleet: bool,
         has_network: bool,
+        has_node_groups: bool = False,
         has_shelf: bool = False,
         zones: Sequence[str] = (),
         has_zonal_disks: bool = False,
@@ -121,7 +125,8 @@ class Layout:
         column = max(COLUMN_WIDTH, width * COLUMN_SHARE)
         left = width if self.stacked else width - column - LANE
         self.bar = Box(0, CARD_HEIGHT + LANE, left, BAR_HEIGHT)
-        top_row = split_row(Box(0, 0, left, CARD_HEIGHT), [CARD_WIDTHS[one] for one in cards])
+        widths = NODE_GROUP_CARD_WIDTHS if has_node_groups else CARD_WIDTHS
+        top_row = split_row(Box(0, 0, left, CARD_HEIGHT), [widths[one] for one in cards])
         self.cards = dict(zip(cards, top_row, strict=True))
         top = self.bar.bottom + LANE
         below = NETWORK_HEIGHT + 2 * GAP if has_network or has_shelf else 0

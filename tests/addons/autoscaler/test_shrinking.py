@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from kubelab.addons.autoscaler.findings import Obstacle
 from kubelab.addons.autoscaler.scale_down import find_blocking_reason
 from kubelab.api.objects import freeze
 from kubelab.control_plane.scheduler.framework.pod_info import parse_pod
@@ -62,21 +63,16 @@ def budget(allowed: int) -> DisruptionBudget:
     ("held", "allowed", "minutes", "why"),
     [
         (pod(), None, 0, ""),
-        (pod(""), None, 0, "shop/web is not replicated"),
-        (pod("Widget"), None, 0, "shop/web is not replicated"),
+        (pod(""), None, 0, Obstacle.NOT_REPLICATED),
+        (pod("Widget"), None, 0, Obstacle.NOT_REPLICATED),
         (pod("", safe_to_evict="true"), 0, 0, ""),
-        (pod(safe_to_evict="false"), None, 0, "pod annotated as not safe to evict present: web"),
-        (pod(volumes=[LOCAL]), None, 0, "pod with local storage present: web"),
+        (pod(safe_to_evict="false"), None, 0, Obstacle.NOT_SAFE),
+        (pod(volumes=[LOCAL]), None, 0, Obstacle.LOCAL_STORAGE),
         (pod(volumes=[{"name": "tmp", "emptyDir": {"medium": "Memory"}}]), None, 0, ""),
         (pod(volumes=[LOCAL], safe_to_evict_local_volumes="a,tmp"), None, 0, ""),
-        (
-            pod(namespace="kube-system"),
-            None,
-            59,
-            "non-daemonset, non-mirrored, non-pdb-assigned kube-system pod present: web",
-        ),
+        (pod(namespace="kube-system"), None, 59, Obstacle.SYSTEM_POD),
         (pod(namespace="kube-system"), None, 61, ""),
-        (pod(), 0, 0, "not enough pod disruption budget to move shop/web"),
+        (pod(), 0, 0, Obstacle.BUDGET),
         (pod(), 1, 0, ""),
     ],
 )
@@ -84,4 +80,5 @@ def test_blocking_pod_rules_match_the_real_autoscaler(
     held: Any, allowed: int | None, minutes: int, why: str
 ) -> None:
     now = parse_timestamp(MADE) + minutes * 60 * SECOND
-    assert find_blocking_reason(held, [] if allowed is None else [budget(allowed)], now) == why
+    cause = find_blocking_reason(held, [] if allowed is None else [budget(allowed)], now)
+    assert (cause.obstacle if cause else "") == why

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from kubelab.explain.apps.node_groups import AUTOSCALER
 from kubelab.sim.links import get_role
 from kubelab.views.architecture_view.facts.obstacles import Refusal
 from kubelab.views.architecture_view.frame import Frame
@@ -279,6 +280,9 @@ def _draw_scheduler(picture: Picture, box: Box, data: Frame) -> None:
 def _draw_add_ons(picture: Picture, box: Box, data: Frame) -> None:
     """Draw one card for the other API clients. It names the one that takes part in the step."""
     name, *others = _list_add_ons(data)
+    if name == AUTOSCALER:
+        _draw_cluster_autoscaler(picture, box, data, others)
+        return
     title, is_stopped = name.split("/", 1)[-1], name in data["stopped"]
     note = {"operator": "your controller", "outside": "your program"}.get(get_role(name), "add-on")
     note = f"and {len(others)} more" if others else note
@@ -294,6 +298,22 @@ def _draw_add_ons(picture: Picture, box: Box, data: Frame) -> None:
         stopped=is_stopped,
     )
     add_component(picture, data, box, name, body, also=others, facts=[constant(note)])
+
+
+def _draw_cluster_autoscaler(picture: Picture, box: Box, data: Frame, others: list[str]) -> None:
+    """Draw the cluster autoscaler with the size and the bounds of a node group."""
+    groups, is_stopped = data.get("node_groups"), AUTOSCALER in data["stopped"]
+    room = box.w - 18
+    title = choose_wording(("Cluster autoscaler", "CA"), room, bold=True)
+    note = choose_wording(groups["note"], room) if groups else "stopped" if is_stopped else ""
+    tone = "alarm" if is_stopped else get_actor(AUTOSCALER) if is_lit(data, [AUTOSCALER]) else ""
+    body = draw_card(0, 0, box.w, box.h, tone=tone, active=bool(tone), failed=is_stopped, radius=8)
+    body += draw_label(12, 19, title, room, bold=True, fill=get_deep_shade(tone) if tone else "ink")
+    is_refusing = is_stopped or (groups and groups["refusal"])
+    body += draw_label(12, 37, note, room, fill="deep-alarm" if is_refusing else "muted")
+    state = "; ".join(filter(None, (groups["sizes"], groups["refusal"]))) if groups else ""
+    facts = [constant(note)]
+    add_component(picture, data, box, AUTOSCALER, body, also=others, state=state, facts=facts)
 
 
 def draw_etcd(picture: Picture, box: Box, data: Frame) -> None:

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections import Counter
 from functools import lru_cache
 
+from kubelab.api.objects import get
+from kubelab.explain.apps.node_groups import AUTOSCALER
 from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.sim.links import get_role
 from kubelab.views.architecture_view.frame import Frame
@@ -58,6 +60,7 @@ def build_layout(data: Frame, width: float) -> Layout:
         width,
         tuple(control_plane.list_cards(data)),
         tuple(names),
+        has_node_groups={"name": AUTOSCALER} in data["components"]["add-ons"],
         has_shelf=bool(list_shelved_disks(data)),
         zones=tuple(zones.get(name, "") for name in names) if has_zone_panels(data) else (),
         has_zonal_disks=bool(list_zonal_disks(data)),
@@ -169,6 +172,10 @@ def _draw_obstacles(picture: Picture, layout: Layout, data: Frame) -> None:
         y = lanes[0] if host and host.y < layout.bar.y else lanes[-1]
         x = min(host.x + 40 if host else 0, layout.bar.w - measure_text(trouble["text"], 12) - 8)
         _add_caption(picture, layout, "trouble", (max(x, 0), y), trouble["text"])
+        lanes.remove(y)
+    # An ending's own words already say why no node is added.
+    if lanes and not data["has_ending"] and (words := get(data, "node_groups", "refusal")):
+        _add_caption(picture, layout, "no-scale-up", (0, lanes[0]), words)
 
 
 def _add_caption(

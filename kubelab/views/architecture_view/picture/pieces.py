@@ -33,10 +33,12 @@ def get_state(data: Frame, name: str) -> str:
     return "running"
 
 
-def choose_wording(wordings: Sequence[str], room: float, size: float = 12) -> str:
+def choose_wording(
+    wordings: Sequence[str], room: float, size: float = 12, *, bold: bool = False
+) -> str:
     """Return the first wording that fits, or else a shortened form of the last one."""
-    fitting = (one for one in wordings if measure_text(one, size) <= room)
-    return next(fitting, None) or clip_text(wordings[-1], room, size)
+    fitting = (one for one in wordings if measure_text(one, size, bold) <= room)
+    return next(fitting, None) or clip_text(wordings[-1], room, size, bold)
 
 
 def draw_outline(w: float, h: float, radius: float = 8) -> str:

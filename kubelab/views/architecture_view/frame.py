@@ -5,6 +5,7 @@ from __future__ import annotations
 from itertools import chain
 from typing import Any
 
+from kubelab.addons.autoscaler.findings import DELETION_CANDIDATE_TAINT
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of
@@ -287,7 +288,11 @@ def _read_state(
     arithmetic = add_readings(drawn, story, topic)
     groups, stays = describe_node_groups(story, pods)
     for row, node in zip(node_rows, nodes, strict=True):
-        row["stay"] = stays.get(row["name"], [])
+        if row["name"] in stays:
+            row["stay"] = stays[row["name"]]
+            if row["taints"] == [DELETION_CANDIDATE_TAINT]:
+                # The reason says in plain words what this taint means.
+                row["restrictions"] = ["cordoned"] * bool(get(node, "spec", "unschedulable"))
         if row["detailed"]:
             row["gone"] = [one for one in gone if one["node"] == row["name"]]
             row |= describe_allocation(node, pods, colors)
@@ -394,7 +399,6 @@ def _describe_story(
         "other_pods": stored.count_other_pods(),
         "card_names": [list(one) for one in stored.list_names()],
         "refusal": refusal,
-        "has_ending": story.ending is not None,
         "is_unanswered": obstacles.is_unanswered(story),
         "pod_trouble": obstacles.describe_pod_trouble(story, waiting),
         "machine_change": obstacles.describe_machine_change(story),
@@ -505,7 +509,6 @@ def _describe_node(node: Obj, pods: list[Frame], outages: Outages) -> Frame:
         "status": status,
         "short_statuses": short,
         "taints": taints,
-        "is_cordoned": is_cordoned,
         "restrictions": _describe_restrictions(effects, is_cordoned=is_cordoned),
         "failed": has_failed,
         "zone": get(node, "metadata", "labels", ZONE, default=""),

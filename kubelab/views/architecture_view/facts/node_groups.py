@@ -18,11 +18,13 @@ class NodeGroups(TypedDict):
         note: The line on its card, in wordings from longest to shortest.
         sizes: Every group with its bounds.
         refusal: Why it adds no node for a pending pod.
+        caption: The same, unless an ending says so above the picture.
     """
 
     note: list[str]
     sizes: str
     refusal: str
+    caption: str
 
 
 def describe_node_groups(
@@ -49,7 +51,8 @@ def describe_node_groups(
     sizes = "; ".join(_describe_group(one, 0)[0] for one in groups)
     refusal = describe_no_scale_up(pending) if pending else ""
     stays = {name: list_labels(cause, now_ns) for name, cause in kept.items()}
-    return NodeGroups(note=note, sizes=sizes, refusal=refusal), stays
+    caption = "" if story.ending else refusal
+    return NodeGroups(note=note, sizes=sizes, refusal=refusal, caption=caption), stays
 
 
 def _describe_group(group: GroupSize, others: int) -> list[str]:

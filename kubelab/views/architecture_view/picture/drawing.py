@@ -173,8 +173,7 @@ def _draw_obstacles(picture: Picture, layout: Layout, data: Frame) -> None:
         x = min(host.x + 40 if host else 0, layout.bar.w - measure_text(trouble["text"], 12) - 8)
         _add_caption(picture, layout, "trouble", (max(x, 0), y), trouble["text"])
         lanes.remove(y)
-    # An ending's own words already say why no node is added.
-    if lanes and not data["has_ending"] and (words := get(data, "node_groups", "refusal")):
+    if lanes and (words := get(data, "node_groups", "caption")):
         _add_caption(picture, layout, "no-scale-up", (0, lanes[0]), words)
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from functools import lru_cache
 
-from kubelab.addons.autoscaler.findings import DELETION_CANDIDATE_TAINT
 from kubelab.api.helpers.amounts import format_amount
 from kubelab.sim.links import get_role
 from kubelab.views.architecture_view.frame import Frame
@@ -87,10 +86,7 @@ def list_notes(data: Frame, node: Frame) -> list[tuple[list[str], str]]:
         notes += [([f"{role} stopped", f"no {role}"], "deep-alarm") for role in stopped]
     if not node["failed"]:
         notes.append((node["short_statuses"], "deep-etcd"))
-    # The cluster autoscaler's reason says in plain words what its taint means.
-    if not node["stay"] or node["is_cordoned"] or node["taints"] != [DELETION_CANDIDATE_TAINT]:
-        notes.append((node["restrictions"], "deep-etcd"))
-    notes.append((node["stay"], "deep-etcd"))
+    notes += [(node["restrictions"], "deep-etcd"), (node.get("stay", []), "deep-etcd")]
     return [note for note in notes if note[0]]
 
 
@@ -142,7 +138,7 @@ def _draw_node(
         label=label_node(node),
         stands_for=names,
         acts=get_acts(data, [one for one in names if get_role(one) in HIDDEN_PARTS]),
-        facts=(*facts, *map(constant, (*node["taints"], *node["stay"]))),
+        facts=(*facts, *map(constant, (*node["taints"], *node.get("stay", ())))),
     )
     if has_switch:
         _draw_switch(picture, box, name, is_on=f"kernel/{name}" not in data["stopped"])

@@ -137,7 +137,7 @@ def test_a_fork_counts_down_to_the_removal_of_a_node():
     cluster.run(90)
     cluster.kubectl("scale deployment web --replicas=0")
     cluster.run(40)
-    assert "before it resizes the cluster" in get_sentence(views.architecture(cluster.fork()))
+    assert "before it removes a node" in get_sentence(views.architecture(cluster.fork()))
 
 
 @pytest.mark.slow

@@ -189,7 +189,7 @@ class Proxy(Client):
             host=route.host_behind or request.host,
             path=routes.get_upstream_path(route, request.path),
             headers=self.build_upstream_headers(route, request, peer),
-            tls=False,
+            tls=route.is_backend_secure,
             authorities=None,
         )
 
@@ -268,7 +268,7 @@ class Proxy(Client):
             reply = self.build_error_page(504 if late else 502)
         else:
             reply = outcome.payload
-            if not isinstance(reply, HttpResponse):
+            if not isinstance(reply, HttpResponse) or (job.sent.tls and not reply.tls):
                 reply = self.build_error_page(502)
         reply = reply._replace(headers=routes.modify_headers(reply.headers, job.route.answering))
         self.send_response(job.flow_id, job.came, reply, job.peer, job, outcome.hops)

@@ -87,6 +87,8 @@ class Route(NamedTuple):
     host_behind: str = ""
     asking: tuple[HeaderModifier, ...] = ()
     answering: tuple[HeaderModifier, ...] = ()
+    # Whether the backend is asked over HTTPS. Its certificate is not verified.
+    is_backend_secure: bool = False
 
     @property
     def rank(self) -> tuple[int, ...]:

@@ -27,7 +27,7 @@ from kubelab.api.objects import NOTHING, Obj, annotations_of, get, key_of, names
 
 ANNOTATION_PREFIX = "nginx.ingress.kubernetes.io/"
 KINDS = {"Exact": EXACT, "Prefix": PREFIX}
-# The annotations that are simulated.
+# The annotations that are simulated, besides `backend-protocol` with HTTP or HTTPS.
 SUPPORTED_ANNOTATIONS = (
     "rewrite-target",
     "use-regex",
@@ -56,7 +56,13 @@ def get_unsupported_annotations(ingress: Obj) -> list[str]:
         for key in annotations_of(ingress)
         if ANNOTATION_PREFIX in key
     )
-    return [name for name in own if name not in SUPPORTED_ANNOTATIONS]
+    is_http = _get_backend_protocol(ingress) in ("HTTP", "HTTPS")
+    supported = (*SUPPORTED_ANNOTATIONS, *["backend-protocol"] * is_http)
+    return [name for name in own if name not in supported]
+
+
+def _get_backend_protocol(ingress: Obj) -> str:
+    return get_annotation(ingress, "backend-protocol").strip().upper()
 
 
 def get_backend_target(namespace: str, backend: Obj, weight: int = 1) -> BackendRef | None:
@@ -109,6 +115,7 @@ def _build_ingress_routes(
     """Build the routes of one Ingress."""
     namespace, spec, origin = namespace_of(ingress), ingress["spec"], key_of(ingress)
     routes = []
+    is_https = _get_backend_protocol(ingress) == "HTTPS"
     for rule in spec.get("rules") or NOTHING:
         host = rule.get("host", "")
         secure = _redirects_to_https(ingress, host, certified)
@@ -128,6 +135,7 @@ def _build_ingress_routes(
                     rewrite=get_annotation(ingress, "rewrite-target"),
                     redirect=_parse_redirect(ingress),
                     tls=secure,
+                    is_backend_secure=is_https,
                 )
             )
     if spec.get("defaultBackend"):
@@ -135,7 +143,10 @@ def _build_ingress_routes(
         hosts = dict.fromkeys(rule.get("host", "") for rule in spec.get("rules") or NOTHING)
         # The default backend receives the requests for these hosts that match no path.
         targets = (backend,) if backend else ()
-        routes += [Route(host, "", STRING_PREFIX, targets, origin) for host in hosts or ("",)]
+        routes += [
+            Route(host, "", STRING_PREFIX, targets, origin, is_backend_secure=is_https)
+            for host in hosts or ("",)
+        ]
     return routes
 
 

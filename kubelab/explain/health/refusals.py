@@ -127,6 +127,7 @@ TEXTS: dict[Cause, dict[str, str]] = {
         "": "the server has no file {path}, and does not list directories",
     },
     Cause.PLAIN_HTTP: {"": "the probe has scheme: HTTPS, but port {port} serves plain HTTP"},
+    Cause.NEEDS_TLS: {"": "port {port} serves HTTPS, but the probe lacks scheme: HTTPS"},
     Cause.OLD_DATA_DIRECTORY: {
         "": "the image of PostgreSQL 18 refuses a volume on {subject} (mount it on "
         "/var/lib/postgresql)"

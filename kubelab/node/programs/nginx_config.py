@@ -32,6 +32,11 @@ SINGLE_DIRECTIVES = ("daemon", "events", "http", "pid", "user", "worker_processe
 class BadConfiguration(ValueError):
     """Raised for an invalid configuration file, with nginx's error message."""
 
+    def __init__(self, message: str, path: str = "") -> None:
+        super().__init__(message)
+        # The file whose contents are at fault, if one is.
+        self.path = path
+
 
 class Directive(NamedTuple):
     """A directive with its name, arguments and nested directives."""
@@ -41,6 +46,10 @@ class Directive(NamedTuple):
     body: tuple[Directive, ...] = ()
     # The file and the line.
     place: str = ""
+
+    @property
+    def path(self) -> str:
+        return self.place.rpartition(":")[0]
 
 
 # The directives of a location, of its server and of the `http` block.
@@ -77,7 +86,7 @@ def reject_duplicates(directives: Sequence[Directive]) -> None:
     for directive in directives:
         if directive.name in seen:
             raise BadConfiguration(
-                f'"{directive.name}" directive is duplicate in {directive.place}'
+                f'"{directive.name}" directive is duplicate in {directive.place}', directive.path
             )
         if directive.name in SINGLE_DIRECTIVES:
             seen.append(directive.name)
@@ -101,7 +110,7 @@ def _read_file(files: FileSystem, chain: tuple[str, ...], where: str = "") -> It
     blocks, error = parse_config(text, path)
     yield from _expand_includes(files, blocks, chain)
     if error:
-        raise BadConfiguration(error)
+        raise BadConfiguration(error, path)
 
 
 def _expand_includes(
@@ -187,8 +196,13 @@ def _unquote(token: str) -> str:
 
 def list_files(body: Sequence[Directive]) -> list[str]:
     """Return the paths of the files that the directives come from."""
-    groups = ((block.place.rpartition(":")[0], *list_files(block.body)) for block in body)
+    groups = ((block.path, *list_files(block.body)) for block in body)
     return list(dict.fromkeys(path for group in groups for path in group))
+
+
+def get_http_block(directives: Sequence[Directive]) -> tuple[Directive, ...]:
+    """Return the directives inside `http`."""
+    return tuple(one for block in directives if block.name == "http" for one in block.body)
 
 
 def find_directive(body: Sequence[Directive], name: str) -> tuple[str, ...]:

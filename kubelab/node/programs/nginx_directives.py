@@ -47,6 +47,8 @@ LENIENT = {
     "proxy_set_header": (ANY, 2, 2),
     "proxy_redirect": (ANY, 1, 2),
     "underscores_in_headers": (("http", "server"), 1, 1),
+    "ssl_certificate": (("http", "server"), 1, 1),
+    "ssl_certificate_key": (("http", "server"), 1, 1),
     "try_files": (("server", "location"), 2, MANY),
 }
 REWRITE_ADVICE = (
@@ -57,6 +59,7 @@ REWRITE_ADVICE = (
 HARMLESS = re.compile(
     r"(worker|keepalive|tcp|gzip|sendfile)(_\w+)?|\w+_(temp_path|buffers?|buffer_size|hash_\w+)"
     r"|user|daemon|use|multi_accept|proxy_http_version|proxy_buffering"
+    r"|ssl_(protocols|ciphers|prefer_server_ciphers|ecdh_curve|session_\w+)"
 )
 # Directives without effect here that can change any response, and those that supply the content
 # of a request that the access rules have let through.
@@ -102,7 +105,7 @@ def check_directives(
         name = directive.name
         if problem := _find_problem(directive, context):
             if name not in LENIENT:
-                raise BadConfiguration(f"{problem} in {directive.place}")
+                raise BadConfiguration(f"{problem} in {directive.place}", directive.path)
             yield f"kubelab: a real nginx would not start: {problem} in {directive.place}"
         if name in ("proxy_set_header", "proxy_pass", "add_header", "return", "try_files"):
             for variable in list_unknown_variables(" ".join(directive.words)):

@@ -35,7 +35,8 @@ class Variables(NamedTuple):
     @property
     def origin(self) -> str:
         """The scheme, host and port with which nginx begins a redirect to itself."""
-        return f"http://{self.host}" if self.port == 80 else f"http://{self.host}:{self.port}"
+        scheme, default = ("https", 443) if self.request.tls else ("http", 80)
+        return f"{scheme}://{self.host}" + f":{self.port}" * (self.port != default)
 
     @property
     def uri(self) -> str:
@@ -76,6 +77,7 @@ _ALL: dict[str, Callable[[Variables], str]] = {
     "query_string": lambda one: one.query,
     "is_args": lambda one: "?" if one.query else "",
     "scheme": lambda one: "https" if one.request.tls else "http",
+    "https": lambda one: "on" if one.request.tls else "",
     "server_name": lambda one: one.server_name,
     "content_type": lambda one: one.get_header("Content-Type"),
     "proxy_host": lambda one: one.proxy_host,

@@ -6,7 +6,7 @@ startup and on `nginx -s reload`. It logs a notice for each directive that is no
 The hostnames in `proxy_pass` must resolve at startup. `server_setup.py` has what else a start
 needs.
 
-Upstream: the official nginx and httpd images. Not simulated: TLS, conditions and rewrites.
+Upstream: the official nginx and httpd images. Not simulated: conditions, rewrites and httpd's TLS.
 A real nginx keeps the addresses that it found at startup. This one looks a name up for every
 request, because stored attempts may rely on that, and logs when it makes a difference.
 """
@@ -21,10 +21,11 @@ from ipaddress import ip_address, ip_network
 from typing import Any, NamedTuple
 from urllib.parse import unquote
 
+from kubelab.network import tls
 from kubelab.network.addresses import is_address
 from kubelab.network.headers import get_header
 from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse, Resolution
-from kubelab.node.programs import nginx_config, nginx_proxy, server_setup
+from kubelab.node.programs import nginx_certificates, nginx_config, nginx_proxy, server_setup
 from kubelab.node.programs.generic import PORT_OPTION, find_configured_ports
 from kubelab.node.programs.nginx_config import (
     BadConfiguration,
@@ -97,6 +98,9 @@ class ServerBlock(NamedTuple):
     ports: tuple[int, ...]
     names: tuple[str, ...]
     body: tuple[Directive, ...]
+    # The ports with `ssl`, and the server's certificates in PEM.
+    secure_ports: tuple[int, ...] = ()
+    chain: str = ""
 
 
 class MatchedRequest(NamedTuple):
@@ -108,6 +112,8 @@ class MatchedRequest(NamedTuple):
     scopes: Scopes = ()
     # The response, if the search for a location has already decided it.
     response: HttpResponse | None = None
+    # The certificates that the handshake has presented.
+    chain: str = ""
 
     def locate(self, path: str) -> str:
         """Return the file for a path, according to `alias` or `root`."""
@@ -125,7 +131,11 @@ class MatchedRequest(NamedTuple):
             response.headers, self.scopes, self.prefix, self.variables
         )
         self.log(process, response)
-        return self.add_headers(response._replace(headers=headers))
+        return self.secure(self.add_headers(response._replace(headers=headers)))
+
+    def secure(self, response: HttpResponse) -> HttpResponse:
+        """Return a response as it arrives over the request's connection."""
+        return response._replace(tls=self.variables.request.tls, certificate=self.chain)
 
     def add_headers(self, response: HttpResponse) -> HttpResponse:
         """Apply `add_header`."""
@@ -302,10 +312,11 @@ class WebServer(Server):
             for notice in list(check_directives(process.files, read)):
                 process.log(notice)
             nginx_config.require_events(read)
+            inner = nginx_config.get_http_block(read)
+            chains = self._load_certificates(process, inner)
         except BadConfiguration as problem:
             process.log(f"nginx: [emerg] {problem}")
             return False
-        inner = [block for http in read if http.name == "http" for block in http.body]
         self.paths = (*read, *inner)
         self.upstreams = {
             block.words[0]: find_directive(block.body, "server")[0]
@@ -319,19 +330,24 @@ class WebServer(Server):
                 addresses = [one.address for one in servers]
                 if is_round_robin(block.body) and addresses != [self.upstreams[name]]:
                     self.balanced[name] = Upstream(servers)
-        self.sites = tuple(
-            ServerBlock(
-                _get_listen_ports(block.body), find_directive(block.body, "server_name"), block.body
-            )
-            for block in inner
-            if block.name == "server"
-        )
+        bodies = [block.body for block in inner if block.name == "server"]
+        self.sites = tuple(map(_build_site, bodies, chains))
         self.kept_addresses = {
             host: ()
             for block in _list_directives(self.sites)
             for host in self._get_upstream_hosts(block)
         }
         return True
+
+    def _load_certificates(self, process: Process, http: tuple[Directive, ...]) -> tuple[str, ...]:
+        """Return the PEM chain of each server. Raises BadConfiguration."""
+        chains, notices, error = nginx_certificates.load_certificates(process, http)
+        # An earlier release read no certificates, so an opened cluster keeps its nginx.
+        if error and (not process.is_resumed or process.ports):
+            raise error
+        for notice in notices:
+            process.log(notice)
+        return chains
 
     def _read_directives(self, process: Process) -> tuple[Directive, ...]:
         """Read the directives of the command line and of the files. Raises BadConfiguration."""
@@ -432,9 +448,19 @@ class WebServer(Server):
     # Responses.
 
     def accept_handshake(self, process: Process, port: int, request: HttpRequest) -> bool:
-        if is_probe(request) and not process.unknown:
-            self._record_tls_gap(process, port)
-        return bool(process.unknown)
+        return bool(process.unknown) or self._is_secure(port)
+
+    def _is_secure(self, port: int) -> bool:
+        return any(port in site.secure_ports for site in self.sites)
+
+    def get_certificate(self, port: int, request: HttpRequest) -> str:
+        # The name in the handshake selects it, whatever the Host header says later.
+        sites = (self._find_site(port, name) for name in (tls.get_server_name(request), ""))
+        return next((site.chain for site in sites if site and site.chain), "")
+
+    def _find_site(self, port: int, host: str) -> ServerBlock | None:
+        sites = [site for site in self.sites if port in site.ports]
+        return next((site for site in sites if host in site.names), sites[0] if sites else None)
 
     def request(self, process: Process, port: int, protocol: str, payload: Any) -> Any:
         # The kernel still accepts connections, so a probe that only connects succeeds.
@@ -443,14 +469,15 @@ class WebServer(Server):
         if not isinstance(payload, HttpRequest):
             return self.problem(400)
         matched = self._match_request(process, port, payload)
+        if payload.tls:
+            matched = matched._replace(chain=self.get_certificate(port, payload))
         answer = self.answer(process, matched)
         if is_probe(payload):
             self._record_probe_gap(process, matched, answer)
         if isinstance(answer, Forward):
             return answer
         matched.log(process, answer)
-        answer = self.finished(process, matched.add_headers(answer))
-        return answer._replace(tls=payload.tls)
+        return matched.secure(self.finished(process, matched.add_headers(answer)))
 
     def _record_probe_gap(
         self, process: Process, matched: MatchedRequest, answer: HttpResponse | Forward
@@ -462,23 +489,18 @@ class WebServer(Server):
         if directive := find_skipped_directive(matched.scopes, is_denied=is_denied):
             gaps.record_skipped(process, f"nginx's `{directive.name}`", PROBE)
 
-    def _record_tls_gap(self, process: Process, port: int) -> None:
-        """Record a gap if a real nginx would serve TLS on a port."""
-        for block in _list_directives(self.sites):
-            is_secure = block.name == "listen" and "ssl" in block.words
-            if is_secure and port in _get_listen_ports((block,)):
-                gaps.record_skipped(process, "nginx's TLS", PROBE)
-
     def _match_request(self, process: Process, port: int, request: HttpRequest) -> MatchedRequest:
         """Choose the server and the location for a request."""
         hostname = process.sandbox.config.hostname
         variables = Variables(request, process.peer[0], process.ip, port, hostname)
-        sites = [site for site in self.sites if port in site.ports]
-        if not sites:
+        site = self._find_site(port, variables.host)
+        if site is None:
             return MatchedRequest(self.name, variables)
-        site = sites[0]
-        if sites[1:]:
-            site = next((one for one in sites if variables.host in one.names), site)
+        if not request.tls and self._is_secure(port):
+            if is_probe(request):
+                process.files.record_refusal(Cause.NEEDS_TLS, request.path, port=port)
+            response = self.problem(400, "The plain HTTP request was sent to HTTPS port")
+            return MatchedRequest(self.name, variables, response=response)
         prefix, body = nginx_config.match_location(site.body, variables.path)
         variables = variables._replace(server_name=site.names[0] if site.names else "")
         matched = MatchedRequest(self.name, variables, prefix, (body, site.body, self.paths))
@@ -626,12 +648,14 @@ class WebServer(Server):
         with files.as_user(self.worker or files.user):
             return files.try_access(path, READ)
 
-    def problem(self, code: int) -> HttpResponse:
+    def problem(self, code: int, detail: str = "") -> HttpResponse:
         """Return the default page for a redirect or error status."""
         title = f"{code} {REASON_PHRASES.get(code, 'Unknown')}"
         body = (
-            f"<html>\n<head><title>{title}</title></head>\n<body>\n<center><h1>{title}</h1>"
-            f"</center>\n<hr><center>{self.software}</center>\n</body>\n</html>\n"
+            f"<html>\n<head><title>{f'{code} {detail}' if detail else title}</title></head>\n"
+            f"<body>\n<center><h1>{title}</h1></center>\n"
+            + f"<center>{detail}</center>\n" * bool(detail)
+            + f"<hr><center>{self.software}</center>\n</body>\n</html>\n"
         )
         return HttpResponse(code, body)
 
@@ -666,6 +690,15 @@ def _find_denial(scopes: Scopes, client: str) -> Directive | None:
         ):
             return rule if rule.name == "deny" else None
     return None
+
+
+def _build_site(body: tuple[Directive, ...], chain: str) -> ServerBlock:
+    secure = tuple(nginx_certificates.iter_secure_listeners(body))
+    names, secure_ports = (
+        find_directive(body, "server_name"),
+        _get_listen_ports(secure) if secure else (),
+    )
+    return ServerBlock(_get_listen_ports(body), names, body, secure_ports, chain)
 
 
 def _get_listen_ports(body: tuple[Directive, ...]) -> tuple[int, ...]:

@@ -14,8 +14,7 @@ first gap that it has run into, because a script may fail only many lines later.
   mounts a socket.
 - The internet: A script downloads from a site other than `example.com`.
 - A file that a simulated server does not read: `/etc/nginx/templates` or `httpd.conf` is mounted.
-- What an nginx directive without effect would answer: A probe relies on `rewrite`, `stub_status` or
-  `listen 443 ssl`.
+- What an nginx directive without effect would answer: A probe relies on `rewrite` or `stub_status`.
 - Every code name of a system, and every publisher's images: `ubuntu:lunar` and
   `registry.k8s.io/spark` are taken for mistakes.
 - What another publisher's image runs: `acme/redis` runs the stock Redis, which is only a guess.

@@ -117,6 +117,7 @@ RUNTIME: Table = {
         "": "{who} drops a queued request because its container or connection is gone.",
     },
     "received": {
+        "handshake": "The client rejects the certificate of pod {pod}, and sends no request.",
         "overloaded": "Container {container} in pod {pod} is too overloaded to answer a request.",
         "queued_ms": (
             "Container {container} in pod {pod} queues a request, which will need {queued_ms} ms."

@@ -506,6 +506,10 @@ class Program:
         """Return whether a port speaks TLS. If it does not, `request` is never called for HTTPS."""
         return False
 
+    def get_certificate(self, port: int, request: HttpRequest) -> str:
+        """Return the PEM chain that a TLS port presents, or nothing if it is not simulated."""
+        return ""
+
     def request(self, process: Process, port: int, protocol: str, payload: Any) -> Any:
         """Handle a request on a port, and return a response, NoAnswer or Refuse."""
         return Refuse

@@ -82,8 +82,8 @@ ANNOTATION_NAMES = {
         "service-account.name service-account.uid"
     ),
     "nginx.ingress.kubernetes.io/": (
-        "app-root canary canary-by-header canary-weight canary-weight-total force-ssl-redirect "
-        "rewrite-target ssl-redirect use-regex"
+        "app-root backend-protocol canary canary-by-header canary-weight canary-weight-total "
+        "force-ssl-redirect rewrite-target ssl-redirect use-regex"
     ),
     "node.alpha.kubernetes.io/": "ttl",
     "pv.kubernetes.io/": "bind-completed bound-by-controller provisioned-by",

@@ -39,6 +39,7 @@ REFUSALS = {
     Cause.DENIED_BY_RULE: "{rule}",
     Cause.NO_INDEX: "no index file",
     Cause.PLAIN_HTTP: "not an HTTPS port",
+    Cause.NEEDS_TLS: "an HTTPS port",
     Cause.OLD_DATA_DIRECTORY: "refuses this mount path",
     Cause.STAND_IN: "stand-in",
     Cause.SKIPPED: "{subject} is not simulated",

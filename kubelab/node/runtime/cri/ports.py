@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, cast
 
+from kubelab.network import tls
 from kubelab.network.headers import get_header
 from kubelab.network.kernel import ANY_PORT
 from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse
@@ -30,7 +31,7 @@ from kubelab.node.runtime.process import (
 )
 from kubelab.node.runtime.sessions import SentRequest
 from kubelab.node.runtime.work import SAMPLE_AGENT, FinishedCall, LiveProgram, RequestWork
-from kubelab.sim.kernel import SECOND, Component
+from kubelab.sim.kernel import SECOND, Component, to_datetime
 from kubelab.sim.tree import EMPTY, Obj
 
 if TYPE_CHECKING:
@@ -355,6 +356,10 @@ def _fail_handshake(process: Process, port: int, payload: object) -> HttpRespons
         return None
     if not process.program.accept_handshake(process, port, payload):
         return HttpResponse(400)
+    if chain := process.program.get_certificate(port, payload):
+        if failure := tls.shake_hands(payload, chain, to_datetime(process.now)):
+            process.runtime.note(handshake=tls.build_record(payload, failure))
+        return failure
     # No program's certificate is from a public CA.
     return HttpResponse(0, tls=True) if payload.authorities == "" else None
 

@@ -68,10 +68,11 @@ class Cause(StrEnum):
     # The program in whose simulation kubelab has a bug.
     INTERNAL_ERROR = "internal-error"
     # The path of a probe's request. A `deny` rule (`rule`) has matched it, it leads to a directory
-    # without an index file (`path`), or it asks for TLS on a `port` that has none.
+    # without an index file (`path`), or its scheme is not the one that a `port` serves.
     DENIED_BY_RULE = "denied-by-rule"
     NO_INDEX = "no-index"
     PLAIN_HTTP = "plain-http"
+    NEEDS_TLS = "needs-tls"
     # The data directory of earlier versions of PostgreSQL.
     OLD_DATA_DIRECTORY = "old-data-directory"
     # The rest are kubelab's own limits (see `gaps.py`). A program that a stand-in has replaced, a

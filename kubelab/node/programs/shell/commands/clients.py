@@ -12,7 +12,14 @@ import re
 from typing import TYPE_CHECKING, Any, cast
 
 from kubelab.api.command_line import Syntax
-from kubelab.node.programs import mounttest, nginx_config, nginx_directives, python, webserver
+from kubelab.node.programs import (
+    mounttest,
+    nginx_certificates,
+    nginx_config,
+    nginx_directives,
+    python,
+    webserver,
+)
 from kubelab.node.programs.agnhost import PORTS
 from kubelab.node.programs.shell.commands import dbclients
 from kubelab.node.programs.shell.commands.textcommands import resolve_path
@@ -130,6 +137,9 @@ def nginx(script: Script, args: list[str]) -> int:
         for notice in list(nginx_directives.check_directives(script.files, directives)):
             script.error(notice)
         nginx_config.require_events(directives)
+        http = nginx_config.get_http_block(directives)
+        if error := nginx_certificates.load_certificates(process, http).error:
+            raise error
     except nginx_config.BadConfiguration as problem:
         script.error(f"nginx: [emerg] {problem}")
         return 1

@@ -36,6 +36,7 @@ from kubelab.views.core.view import View
 THEMES = {"light": LIGHT, "dark": DARK}
 MARGIN = 10
 MAX_STEPS = 200
+DEJAVU_FILES = "mpl-data/fonts/ttf/DejaVu*.ttf"
 MAX_SCALE = 8
 
 
@@ -263,5 +264,6 @@ def rasterize(svg: str, scale: float) -> bytes:
     # Matplotlib includes the DejaVu fonts, which many servers do not have.
     matplotlib = find_spec("matplotlib")
     folders = (matplotlib.submodule_search_locations or []) if matplotlib else []
-    fonts = [str(Path(folder, "mpl-data", "fonts", "ttf")) for folder in folders]
-    return bytes(resvg_py.svg_to_bytes(svg_string=svg, zoom=scale, font_dirs=fonts))
+    # Its last-resort font has a box for every character, and so would replace a whole line's font.
+    fonts = [str(one) for folder in folders for one in sorted(Path(folder).glob(DEJAVU_FILES))]
+    return bytes(resvg_py.svg_to_bytes(svg_string=svg, zoom=scale, font_files=fonts))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import io
 from xml.etree import ElementTree
 
 import pytest
@@ -9,6 +10,7 @@ import pytest
 from generators import readme_animation
 from kubelab import views
 from kubelab.views.core.drawing.palette import DARK
+from kubelab.views.core.exports import images
 from tests.views.browser.cast import deployment
 
 MANIFEST = [deployment("web", 1)]
@@ -79,3 +81,20 @@ def test_the_readme_animation_tells_the_whole_story(tmp_path):
     readme_animation.main(tmp_path / "readme.svg")
     for path in (tmp_path / "readme.svg", readme_animation.TARGET):
         assert all(word in texts(path) for word in ("create deployment", "bind", "3 Ready pods"))
+
+
+@pytest.mark.slow
+@pytest.mark.native
+def test_a_character_without_a_font_leaves_the_rest_of_its_line_alone():
+    image = pytest.importorskip("PIL.Image")
+    pytest.importorskip("resvg_py")
+
+    def draw_start(ending):
+        svg = (
+            '<svg xmlns="http://www.w3.org/2000/svg" width="400" height="30"><text y="20" '
+            f'font-family="DejaVu Sans Mono" font-size="14">forward . dns # {ending}</text></svg>'
+        )
+        with image.open(io.BytesIO(images.rasterize(svg, 1))) as png:
+            return png.crop((0, 0, 100, 30)).tobytes()
+
+    assert any(draw_start("a")) and draw_start("公司") == draw_start("a")

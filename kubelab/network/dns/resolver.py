@@ -319,7 +319,11 @@ class Resolver(MuslResolverMixin, Component):
         elif not saved.startswith("="):
             rank = ("", "NXDOMAIN", "SERVFAIL", "TIMEOUT", "NOERROR")
             saved = max(saved, rcode, key=rank.index)
-        stop = job.musl and (as_is_first or rcode == "NOERROR")
+        # BIND's tools take an empty answer as final, whereas glibc goes on.
+        is_final = rcode == "NOERROR" and job.conf.get("is_bind", False)
+        if is_final:
+            saved = rcode
+        stop = is_final or (job.musl and (as_is_first or rcode == "NOERROR"))
         if job.place + 1 < len(job.candidates) and not stop:
             self.note(next=job.candidates[job.place + 1])
             self._query_candidate(number, job._replace(place=job.place + 1, retry=0, saved=saved))

@@ -8,6 +8,7 @@ Upstream: ZoneParser in github.com/miekg/dns.
 from __future__ import annotations
 
 from functools import lru_cache
+from itertools import batched
 from typing import Any
 
 import dns.exception
@@ -19,6 +20,25 @@ import dns.zonefile
 
 from kubelab.network.payloads import ResourceRecord
 
+# A string of a TXT record has at most 255 bytes.
+MAX_STRING_BYTES = 255
+
+
+class _Tokenizer(dns.tokenizer.Tokenizer):
+    """Splits a string that is too long for a TXT record, such as a DKIM key, as upstream does."""
+
+    def get_remaining(self, max_tokens: int | None = None) -> list[dns.tokenizer.Token]:
+        tokens = []
+        for token in super().get_remaining(max_tokens):
+            data = token.unescape_to_bytes().value
+            if len(data) <= MAX_STRING_BYTES:
+                tokens.append(token)
+                continue
+            for part in batched(data, MAX_STRING_BYTES, strict=False):
+                text = "".join(f"\\{byte:03}" for byte in part)
+                tokens.append(dns.tokenizer.Token(token.ttype, text, has_escape=True))
+        return tokens
+
 
 class _Collector(dns.zonefile.RRsetsReaderTransaction):
     """Lists records as they are read. Unlike a zone of dnspython's, it accepts any combination."""
@@ -28,7 +48,7 @@ class _Collector(dns.zonefile.RRsetsReaderTransaction):
         super().__init__(manager, True, False)  # type: ignore[no-untyped-call]
         self.records: list[ResourceRecord] = []
         self.has_default_ttl = "$TTL" in text.upper()
-        tokens = dns.tokenizer.Tokenizer(text, path)
+        tokens = _Tokenizer(text, path)
         self.reader = dns.zonefile.Reader(
             tokens, dns.rdataclass.IN, self, allow_directives=("$ORIGIN", "$TTL")
         )

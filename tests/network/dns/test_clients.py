@@ -1,8 +1,14 @@
 """What DNS clients do with a server given by name, and with large or unusual answers."""
 
+import socket
+import subprocess
+
+import dns.message
 import pytest
 
 from kubelab import Cluster
+from kubelab.network.dns.zonefiles import read_records
+from tests.conftest import program
 from tests.network.dns.test_corefile_in_cluster import with_corefile
 
 SERVER = "kube-dns.kube-system"
@@ -70,3 +76,35 @@ def test_c_libraries_disagree_about_edited_answers():
         edited = c.fork()
         with_corefile(edited, ("ready\n", f"ready\n{lines}\n"))
         assert list_finders(edited, name) == finders
+
+
+def test_bind_s_tools_end_a_search_at_a_name_without_records(cluster):
+    c = cluster.fork()
+    c.kubectl("create namespace mail")
+    c.kubectl("create service clusterip smtp --tcp=25 -n mail")
+    c.settle()
+    output = c.terminal("kubectl exec tools -- dig +search mail")
+    assert "status: NOERROR" in output and ";mail.svc.cluster.local." in output
+    assert "has no A record" in c.terminal("kubectl exec tools -- host mail")
+
+
+@pytest.mark.slow
+@pytest.mark.native
+def test_the_real_dig_ends_a_search_at_an_empty_answer():
+    with socket.socket(type=socket.SOCK_DGRAM) as server:
+        server.bind(("127.0.0.1", 0))
+        server.settimeout(10)
+        options = f"-r @127.0.0.1 -p {server.getsockname()[1]} +domain=svc.test +tries=1 mail"
+        command = [program("dig", "install dig"), *options.split()]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as dig:
+            query, client = server.recvfrom(512)
+            server.sendto(dns.message.make_response(dns.message.from_wire(query)).to_wire(), client)
+            output = dig.communicate()[0]
+    assert "status: NOERROR" in output and ";mail.svc.test." in output
+
+
+@pytest.mark.parametrize(("length", "parts"), [(255, [255]), (400, [255, 145]), (510, [255, 255])])
+@pytest.mark.parametrize("letter", ["k", "\\107"])
+def test_a_long_text_record_is_split(letter, length, parts):
+    (record,) = read_records(f'key IN TXT "v=1; a" "{letter * length}"', "example.org.", "db", 60)
+    assert record.data == " ".join(['"v=1; a"', *(f'"{"k" * size}"' for size in parts)])

@@ -165,9 +165,8 @@ def nslookup(script: Script, args: list[str], address: str = "") -> Any:
         return _send_next_query(script, f"{server} {address}".strip(), "", *queries)
     name = f"{name}." if type_ == "PTR" else name
     pending = ("old", words[0]) if old else ("nslookup", words[0], server)
-    return _start_lookup(
-        script, pending, name, type_ or "A", _with_server(script, address or server)
-    )
+    conf = {**_with_server(script, address or server), "is_bind": not old}
+    return _start_lookup(script, pending, name, type_ or "A", conf)
 
 
 def host(script: Script, args: list[str], address: str = "") -> type[WAIT]:
@@ -182,7 +181,8 @@ def host(script: Script, args: list[str], address: str = "") -> type[WAIT]:
     type_ = options.get("t", "A").upper()
     if is_address(name):
         name, type_ = f"{reverse_name(name)}.", "PTR"
-    return _start_lookup(script, ("host", name, type_), name, type_, _with_server(script, server))
+    conf = {**_with_server(script, server), "is_bind": True}
+    return _start_lookup(script, ("host", name, type_), name, type_, conf)
 
 
 def _finish_host(script: Script, result: Resolution, name: str, type_: str) -> int:
@@ -268,6 +268,7 @@ def dig(script: Script, args: list[str], address: str = "") -> Any:
         "nameservers": [address or server] if server else list(conf.get("nameservers") or ()),
         "options": options,
         "searches": list(conf.get("searches") or ()),
+        "is_bind": True,
     }
     if "CH" in map(str.upper, args):
         query_conf["class"] = "CH"

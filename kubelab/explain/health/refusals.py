@@ -22,6 +22,10 @@ MAX_SUBJECT_LENGTH = 60
 # For each type of volume that holds an object's keys, its kind and the field with its name.
 KEY_VOLUMES = {"configMap": ("ConfigMap", "name"), "secret": ("Secret", "secretName")}
 LINE_ENDINGS = "has Windows line endings (CRLF), so each line ends with a stray character"
+NOT_ON_NODE = (
+    "{node} has no {node_path}, and a hostPath folder starts empty (create the file after "
+    "`ssh {node}`)"
+)
 NEEDS_SHELL = "nothing interprets shell syntax in a command without sh -c"
 
 TEXTS: dict[Cause, dict[str, str]] = {
@@ -81,7 +85,10 @@ TEXTS: dict[Cause, dict[str, str]] = {
         "": "the image has no program {subject}",
     },
     Cause.NOT_ON_PATH: {"": "the container's PATH does not lead to {path}"},
-    Cause.HIDDEN_BY_MOUNT: {"": "the volume that is mounted on {mount} hides the image's {path}"},
+    Cause.HIDDEN_BY_MOUNT: {
+        "node_path": NOT_ON_NODE,
+        "": "the volume that is mounted on {mount} hides the image's {path}",
+    },
     Cause.DIRECTORY: {
         "is_sub_path": "{subject} is a directory, because its subPath names no file of {volume}",
         "is_mount": "{subject} is a directory, because a mount without subPath is a whole volume",
@@ -97,8 +104,13 @@ TEXTS: dict[Cause, dict[str, str]] = {
     Cause.MISSING_VARIABLE: {"": "a new database needs the variable {subject}, which is not set"},
     Cause.MISSING_FILE: {
         "has_space": "“{subject}” is taken as the name of a file, because no -c comes before it",
+        "node_path": NOT_ON_NODE,
         "volume": "{volume} is mounted on {mount}, and has no file for {subject}",
         "": "the container has no file {subject}",
+    },
+    Cause.REJECTED_FILE: {
+        "volume": "{program} rejects {subject}, which comes from {volume}",
+        "": "{program} rejects {subject}",
     },
     Cause.MOUNT_MISMATCH: {
         "is_directory": "the mount puts a file on {subject}, which is a directory in the image",
@@ -123,6 +135,7 @@ TEXTS: dict[Cause, dict[str, str]] = {
     },
     Cause.DENIED_BY_RULE: {"": "the rule `{rule}` in nginx's configuration forbids {subject}"},
     Cause.NO_INDEX: {
+        "node_path": NOT_ON_NODE,
         "volume": "{volume} is mounted on {mount}, and has no file for {path}",
         "": "the server has no file {path}, and does not list directories",
     },

@@ -148,7 +148,7 @@ class MatchedRequest(NamedTuple):
 
     def record_missing(self, process: Process, path: str) -> None:
         """Record why the file is missing that a probe has asked for."""
-        if is_probe(self.variables.request):
+        if is_probe(self.variables.request) or gaps.is_probed_from_inside(process):
             gaps.record_missing(process, path, path, PROBE)
 
     def log_error(self, process: Process, text: str) -> None:
@@ -316,6 +316,9 @@ class WebServer(Server):
             chains = self._load_certificates(process, inner)
         except BadConfiguration as problem:
             process.log(f"nginx: [emerg] {problem}")
+            # The log names the file, but not the ConfigMap or the Secret that has supplied it.
+            if (mount := gaps.find_volume(process, problem.path)) and mount.replaced:
+                process.files.record_refusal(Cause.REJECTED_FILE, problem.path, program=self.name)
             return False
         self.paths = (*read, *inner)
         self.upstreams = {
@@ -472,7 +475,7 @@ class WebServer(Server):
         if payload.tls:
             matched = matched._replace(chain=self.get_certificate(port, payload))
         answer = self.answer(process, matched)
-        if is_probe(payload):
+        if is_probe(payload) or gaps.is_probed_from_inside(process):
             self._record_probe_gap(process, matched, answer)
         if isinstance(answer, Forward):
             return answer
@@ -639,7 +642,7 @@ class WebServer(Server):
             )
             matched.log_error(process, f"{error} (2: No such file or directory)")
         if is_probed and exists:
-            files.record_refusal(Cause.NO_INDEX, path, path=candidates[0])
+            files.record_absence(Cause.NO_INDEX, path, candidates[0])
         matched.record_missing(process, candidates[0])
         return self.problem(403 if exists else 404)
 

@@ -32,7 +32,7 @@ from kubelab.node.runtime.filesystem import base_images
 from kubelab.node.runtime.filesystem.bind_mounts import POD_VOLUMES
 from kubelab.node.runtime.filesystem.disk import SYSTEM_DIRECTORIES, with_trailing_slash
 from kubelab.node.runtime.filesystem.refusals import Cause
-from kubelab.node.runtime.process_table import GAP, HOOK, MAIN
+from kubelab.node.runtime.process_table import GAP, HOOK, MAIN, PROBE
 from kubelab.sim.tree import Obj
 
 if TYPE_CHECKING:
@@ -177,8 +177,12 @@ def record_gap(process: Process, gap: Obj, origin: str = "") -> None:
 
 
 def mark(process: Process, gap: Obj, origin: str = "") -> None:
-    """Keep a gap for a container's later failure, unless an exec or a probe has met it."""
+    """Keep a gap for the later failure of the container, or of the probe that has met it."""
     main = process.main
+    if (origin or process.origin) == PROBE:
+        gap = Obj(gap, subject=process.runtime.mask(process.container_id, gap["subject"]))
+        running = _get_probe_gaps(process)
+        running.update({command: gap for command, first in running.items() if first is None})
     if (origin or process.origin) not in (MAIN, HOOK) or not process.sandbox.config.uid:
         return
     # These two describe a whole process, and the picture shows them beside it.
@@ -187,6 +191,16 @@ def mark(process: Process, gap: Obj, origin: str = "") -> None:
         gap = Obj(gap, subject=process.runtime.mask(process.container_id, gap["subject"]))
         process.note(GAP, process.pid, **gap)
         main.gap, main.gap_pid = gap, process.pid
+
+
+def _get_probe_gaps(process: Process) -> dict[tuple[str, ...], Obj | None]:
+    container = process.runtime.containers.get(process.container_id)
+    return container.probe_gaps if container else {}
+
+
+def is_probed_from_inside(process: Process) -> bool:
+    """Check whether a server's request may come from an exec probe, such as `curl localhost`."""
+    return bool(_get_probe_gaps(process)) and process.peer[0] in (process.ip, "127.0.0.1", "::1")
 
 
 def record_skipped(process: Process, subject: str, origin: str = "") -> None:

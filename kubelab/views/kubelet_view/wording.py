@@ -36,6 +36,7 @@ REFUSALS = {
     Cause.INTERNAL_ERROR: "a fault of kubelab",
     Cause.NO_INPUT: "had no input, and exited",
     Cause.MISSING_VARIABLE: "{subject} is not set",
+    Cause.REJECTED_FILE: "invalid file",
     Cause.DENIED_BY_RULE: "{rule}",
     Cause.NO_INDEX: "no index file",
     Cause.PLAIN_HTTP: "not an HTTPS port",

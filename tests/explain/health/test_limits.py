@@ -30,6 +30,10 @@ def get(path="/", port=80, **more):
     return {"httpGet": {"path": path, "port": port, **more}}
 
 
+def script(text):
+    return {"exec": {"command": ["sh", "-c", text]}}
+
+
 def after(name, *command):
     """Return the part of a spec with an init container that mounts the volume `v`."""
     first = {"name": "first", "image": name, "volumeMounts": SHARED}
@@ -121,6 +125,24 @@ DOUBTFUL = {
     "guessed tool": ("from its name", pod("acme/hey:1", args=["--port", "80"])),
     "rewrite": ("`rewrite`", probed("rewrite ^/ok$ /index.html last;", path="/ok")),
     "status page": ("`stub_status`", probed("location /s { stub_status; }", path="/s")),
+    "status page for curl": (
+        "`stub_status`",
+        configured(
+            "server { location /s { stub_status; } }", readinessProbe=script("curl -f localhost/s")
+        ),
+    ),
+    "page for curl": (
+        "all of container first",
+        mount(
+            pod("nginx:1.27", readinessProbe=script("curl -f 127.0.0.1"), spec=after("alpine/git")),
+            SITE,
+            EMPTY,
+        ),
+    ),
+    "later in a probe": (
+        "/proc/sys/kernel/hostname",
+        pod("nginx:1.27", readinessProbe=script('h=$(cat /proc/sys/kernel/hostname); [ -n "$h" ]')),
+    ),
     "rewrite before a proxy": (
         "`rewrite`",
         probed(
@@ -145,6 +167,18 @@ DOUBTFUL = {
 # Their nearest neighbors, in which the manifest is at fault.
 CERTAIN = {
     "empty site": ("hides the image's", site()),
+    "empty hostPath": (
+        "node-1 has no /mnt/site/index.html, and a hostPath folder starts empty",
+        mount(pod("nginx:1.27", readinessProbe=get()), SITE, {"hostPath": {"path": "/mnt/site"}}),
+    ),
+    "wrong page for curl": (
+        "",
+        configured(
+            "server { location /s { stub_status; } }", readinessProbe=script("curl -f localhost/x")
+        ),
+    ),
+    "directive": ("a.conf, which comes from ConfigMap files", probed("lisen 80;")),
+    "semicolon": ("a.conf, which comes from ConfigMap files", probed("listen 80")),
     "honest init container": ("hides the image's", site(spec=after("busybox", "true"))),
     "deny": ("`deny all`", configured("server { deny all; }", readinessProbe=get())),
     "denied status page": ("`deny all`", probed("location / { stub_status; deny all; }")),
@@ -194,6 +228,10 @@ CERTAIN = {
 BROKEN = {name: steps for name, (_, *steps) in (DOUBTFUL | CERTAIN).items()}
 BROKEN |= {f"known: {name}": steps for name, (_, _, *steps) in CASES.items()}
 HEALTHY = {
+    "error page": pod("nginx:1.27", readinessProbe=get("/50x.html")),
+    "home": shell(
+        "touch /home/node/a ~/b && sleep 99", "node:22", securityContext={"runAsUser": 1000}
+    ),
     "vendor's script": pod("bitnami/etcd:3.6", readinessProbe={"exec": {"command": ["/o/ok.sh"]}}),
     "vendor's system": pod("acme/ubuntu:22.04", "/usr/sbin/sshd", "-D"),
     "namesake without a shell": shell("sleep 999", "acme/http-echo:1"),
@@ -351,3 +389,11 @@ def test_a_loop_whose_sleep_fails_sends_few_requests(pause):
     log = str(c.kubectl("logs app"))
     assert 10 < log.count("pass") < 40 and "waits for 1 s instead" in log
     assert "pass 0" not in log
+
+
+def test_the_advice_for_an_empty_host_path_makes_the_pod_ready():
+    c = run_broken("empty hostPath").fork()
+    assert "`ssh node-1`" in c.diagnose("app").text()
+    c.terminal("ssh node-1\necho hello | sudo tee /mnt/site/index.html\nexit")
+    c.run(15)
+    assert c.diagnose("app").state == "Healthy"

@@ -78,6 +78,8 @@ class Container:
         self.survival: dict[str, str] = {}
         # The refusal that ended it, and the one that failed the last run of each probe or hook.
         self.refusals: dict[tuple[str, ...], Obj | None] = {}
+        # The first gap that each running probe's command has met, which explains its failure.
+        self.probe_gaps: dict[tuple[str, ...], Obj | None] = {}
         # Whether it was healthy in a real cluster and has not received a signal since.
         self.runs_elsewhere = False
 

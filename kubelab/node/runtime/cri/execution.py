@@ -287,6 +287,15 @@ class ExecutionMixin(CrashesMixin, PortsMixin, SignalsMixin, MemoryMixin, Runtim
             gaps.record_gap(process, gap, EXEC)
         container.refusals[command] = get_decisive_refusal(self, container.pod, name)
 
+    def end_check(self, container: Container, command: tuple[str, ...], result: object) -> None:
+        """Keep the reason why a probe or a hook has failed, now that its command has ended."""
+        gap, process = container.probe_gaps.pop(command, None), container.process
+        has_failed = isinstance(result, ExecResult) and result.exit_code != 0
+        # A probe's script may fail many lines, or a whole request, after the gap.
+        if gap and has_failed and process and process.files.get_refusal() is None:
+            gaps.record_gap(process, gap, EXEC)
+        self.keep_refusal(container, command)
+
     def _record_exit(self, container: Container, ended_by: str) -> None:
         """Record what ended a container. One event can end several."""
         record: dict[str, object] = {"pod": container.pod, "container": container.config.name}
@@ -480,7 +489,7 @@ class ExecutionMixin(CrashesMixin, PortsMixin, SignalsMixin, MemoryMixin, Runtim
                 exit_code=result.exit_code, output=self.mask(container.id, result.output)[:200]
             )
             if session.command:
-                self.keep_refusal(container, session.command)
+                self.end_check(container, session.command, result)
             if container.id == HOST:
                 self.leave()
                 result = self.add_notices(result)

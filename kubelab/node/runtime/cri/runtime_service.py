@@ -457,11 +457,13 @@ class Runtime(
             self.answer(caller, call_id, CallResult(True, ExecResult(0, "")))
             return
         origin = PROBE if timeout_seconds else HOOK
+        if origin == PROBE:
+            container.probe_gaps[command] = None
         outcome = self.execute_command(
             container, command, caller, call_id, origin=origin, timeout_seconds=timeout_seconds
         )
-        self.keep_refusal(container, command)
         if outcome is not None:
+            self.end_check(container, command, outcome.value)
             if not outcome.ok:
                 text = (
                     f"{RPC_ERROR_PREFIX}{self.format_exec_error(outcome.error, self.generate_id())}"

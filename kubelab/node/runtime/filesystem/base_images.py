@@ -116,6 +116,7 @@ WELCOME = """<!DOCTYPE html>
 OWN_FILES: dict[str, dict[str, str]] = {
     "nginx": {
         f"{DOCUMENT_ROOTS['nginx']}/index.html": WELCOME,
+        f"{DOCUMENT_ROOTS['nginx']}/50x.html": "<h1>An error occurred.</h1>\n",
         CONFIGURATION: "events {}\nhttp {\n    include /etc/nginx/conf.d/*.conf;\n}\n",
         "/etc/nginx/conf.d/default.conf": (
             "server {\n    listen 80;\n    server_name localhost;\n    location / {\n"
@@ -172,6 +173,7 @@ ACCOUNTS["nginx-unprivileged"] = ACCOUNTS["nginx"]
 SERVICE_ACCOUNTS = {
     "curl": ("curl_user", 100, 101, {"/home/curl_user": 0o755}),
     "memcached": ("memcache", 11211, 11211, {"/home/memcache": 0o755}),
+    "node": ("node", 1000, 1000, {"/home/node": 0o755}),
     "redis": ("redis", 999, 999, {"/data": 0o755}),
     "postgres": ("postgres", 999, 999, {
         "/var/lib/postgresql": 0o1777, "/var/lib/postgresql/data": 0o1777,

@@ -115,6 +115,11 @@ def is_system_directory(path: str) -> bool:
     return any(path.startswith(one) or one.startswith(path) for one in SYSTEM_DIRECTORIES)
 
 
+def is_host_folder(path: str) -> bool:
+    """Check for a directory that a user has chosen on a node, and so is expected to fill."""
+    return not (is_system_directory(path) or path.startswith((NETWORK_PREFIX, "/var/lib/kubelab/")))
+
+
 class Disk:
     """A node's disk: a set of volumes by host path, each mapping relative paths to text.
 

@@ -27,6 +27,7 @@ from kubelab.node.runtime.filesystem.disk import (
     CGROUP_ROOT,
     Disk,
     get_sandbox_directory,
+    is_host_folder,
     normalize_path,
     with_trailing_slash,
 )
@@ -192,9 +193,16 @@ class FileSystem(AccessChecks):
     def record_missing(self, word: str, path: str) -> None:
         """Record that a program lacks the file that it was told to read."""
         if path in self.own and (mount := self._find_mount(path)):
-            self.record_refusal(Cause.HIDDEN_BY_MOUNT, word, path=path, mount=mount.container_path)
+            self.record_absence(Cause.HIDDEN_BY_MOUNT, word, path, mount=mount.container_path)
         else:
-            self.record_refusal(Cause.MISSING_FILE, word, path=path)
+            self.record_absence(Cause.MISSING_FILE, word, path)
+
+    def record_absence(self, cause: Cause, subject: str, path: str, **values: object) -> None:
+        """Record a refusal about a missing file, with its place on the node for a hostPath."""
+        mount = self._find_mount(path)
+        if mount and is_host_folder(mount.host_path):
+            values |= {"node": self.disk.node, "node_path": _to_host_path(mount, path)}
+        self.record_refusal(cause, subject, path=path, **values)
 
     @property
     def _runtime(self) -> Runtime:

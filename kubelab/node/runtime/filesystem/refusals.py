@@ -57,8 +57,11 @@ class Cause(StrEnum):
     PORT_IN_USE = "port-in-use"
     # The environment variable that is not set.
     MISSING_VARIABLE = "missing-variable"
-    # The script or configuration file that a program was told to read.
+    # The script or configuration file that a program was told to read. For a file that is missing
+    # from a hostPath, this cause and others have `node` and `node_path`.
     MISSING_FILE = "missing-file"
+    # A file from a ConfigMap or a Secret, and the `program` that finds it invalid.
+    REJECTED_FILE = "rejected-file"
     # The path of a mount, and whether that `is_directory` in the image.
     MOUNT_MISMATCH = "mount-mismatch"
     # Nothing is refused in these two, but the container ends at once with code 0. The program

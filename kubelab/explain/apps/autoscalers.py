@@ -47,6 +47,16 @@ def iter_checks_backward(cluster: ClusterLike, scaler: Obj, moment: int) -> Iter
         yield Check(autoscaler, target, event, Reading(**event.detail[READING_KEY]))
 
 
+def describe_failed_check(cluster: ClusterLike, reading: Reading) -> str:
+    """Say why a check has failed, unless that is for the learner to find out."""
+    if cluster.history.hides_causes:
+        return "it could not calculate a number of replicas"
+    if reading.unrequested:
+        pod, container = reading.unrequested
+        return f"container {container} of pod {pod} has no {reading.label} request"
+    return reading.error
+
+
 def list_own_checks(
     cluster: ClusterLike,
     scalers: Iterable[Obj],

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.apps.autoscalers import AUTOSCALER
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.links import get_role
 from kubelab.views.architecture_view import controls
@@ -184,6 +185,8 @@ def get_related_view(view: View, kind: str, name: str) -> tuple[str, Callable[[]
     cluster, role, place = view.cluster, get_role(name), name.partition("/")[2]
     if kind == "Pod":
         return "kubelet", lambda: views.kubelet(cluster, name)
+    if kind == AUTOSCALER:
+        return "load", lambda: views.load(cluster).change(hpa=name)
     if kind != "Node" and get_prefix_of_kind(kind):
         return "etcd", lambda: views.etcd(cluster, get_key_of(kind, name))
     if kind != "component":

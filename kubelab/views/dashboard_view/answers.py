@@ -13,6 +13,7 @@ from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
+from kubelab.explain.apps.autoscalers import AUTOSCALER
 from kubelab.explain.health.inference import Stored
 from kubelab.explain.past import find_object, split_name
 from kubelab.explain.records.outages import list_stopped_components
@@ -115,6 +116,8 @@ def choose_tab_view(shown: Any, tab: str, cursor: Cursor) -> dict[str, Any] | No
             # The headline tells the story, so the object only gets a row beside the story's.
             owner = ""
         return {"owner": owner, "opened": opened}
+    if tab == "traffic":
+        return {"hpa": name} if kind == AUTOSCALER else None
     if tab != "request":
         return None
     start = find_selected_request(shown, cursor.event)

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
+from kubelab.explain.apps.autoscalers import AUTOSCALER
 from kubelab.explain.health.inference import is_ready
 from kubelab.explain.health.routes import ROUTING_KINDS
 from kubelab.explain.past import find_object
@@ -38,6 +39,7 @@ VIEWS = {
     **dict.fromkeys(workloads.KINDS, (("controllers", "Show the controllers at work"),)),
     "Pod": (("request", "Follow a request from it"),),
     "Service": (("request", "Follow a request to it"),),
+    AUTOSCALER: (("traffic", "Why this many pods?"),),
     "load": (("traffic", "How are the requests doing?"),),
     "scheduler": (("scheduler", "How does it decide?"),),
     "etcd": (("etcd", "What does it store?"), ("raft", "Show its members' logs")),

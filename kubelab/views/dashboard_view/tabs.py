@@ -65,7 +65,7 @@ def list_tabs(
         title = f"kubectl uses the context {context}. In Python, it is c.terminal_session.cluster."
         tabs[0] |= {"label": f"{MAIN_TABS[MAP]} of {context}", "title": title}
     if tab in OTHER_TABS:
-        name = "API server" if tab == "api_server" else tab.capitalize()
+        name = {"api_server": "API server", "traffic": "Load"}.get(tab) or tab.capitalize()
         label, title = f"{name} ×", "Close this view and go back"
         tabs += [{"name": tab, "label": label, "title": title, "target": home, "is_current": True}]
     return tabs

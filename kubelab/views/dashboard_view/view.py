@@ -56,7 +56,7 @@ from kubelab.views.dashboard_view.tabs import (
 if TYPE_CHECKING:
     from kubelab.views.dashboard_view.detours import Plan
 
-NARROWING_TABS = (*SUBJECT_TABS, "request")
+NARROWING_TABS = (*SUBJECT_TABS, "request", "traffic")
 
 
 @pause_gc()

@@ -1,4 +1,4 @@
-"""Draw the load view: four charts on one time axis, with markers above and a failure below."""
+"""Draw a load: four charts on one time axis, with markers above and a failure below."""
 
 from __future__ import annotations
 
@@ -22,7 +22,8 @@ from kubelab.views.core.drawing.picture import (
     draw_rect,
     format_number,
 )
-from kubelab.views.load_view.frame import Frame
+from kubelab.views.load_view.autoscaling import Frame
+from kubelab.views.load_view.clock import format_elapsed_time
 from kubelab.views.load_view.markers import PRIORITY
 
 # The title, height and color of each chart.
@@ -33,7 +34,7 @@ CHARTS = {
     "pods": ("Replicas", 32, "controllers"),
 }
 PERCENTILES = {"p50": "", "p95": "6 3", "p99": "2 3"}
-CARD_HEIGHT, GAP = 38, 6
+CARD_HEIGHT, GAP = 32, 6
 MARKER_WIDTH = 11
 # These markers are frequent, so they are drawn only at their own step.
 MINOR_MARKERS = ("endpoints", "exit")
@@ -71,27 +72,13 @@ def format_latency(seconds: float) -> str:
     return f"{seconds * 1000:.1f} ms" if seconds < 0.01 else f"{seconds * 1000:.0f} ms"
 
 
-def format_elapsed_time(seconds: float) -> str:
-    """Format the time since the cluster started."""
-    minutes, rest = divmod(round(seconds), 60)
-    return (
-        f"{minutes // 60}:{minutes % 60:02}:{rest:02}" if minutes >= 60 else f"{minutes}:{rest:02}"
-    )
-
-
 def draw(data: Frame, width: float) -> Picture:
-    """Draw a frame of the load view. The card at the top has room for its controls."""
-    is_narrow = width < STACK_BELOW
+    """Draw a frame without an autoscaler. The card at the top has room for its controls."""
     hint = (
         "There are no results yet. Press Step." if data["name"] else "Enter a URL and press Start."
     )
     picture = diagram.draw_empty_picture("" if data["columns"] else hint, width)
-    y: float = CARD_HEIGHT + 30 * is_narrow
-    body = diagram.draw_card(0, 0, width, y)
-    body += draw_label(12, 24, "Clients", 60, bold=True)
-    if data["name"]:
-        body += draw_label(76, 24, data["url"], width - (84 if is_narrow else 520), fill="muted")
-    picture.put("clients", 0, 0, width, y, body, layer=GROUND)
+    y = draw_clients(picture, data)
     if not data["columns"]:
         return picture
     y, left, charts = y + 22, 108, {}
@@ -101,10 +88,29 @@ def draw(data: Frame, width: float) -> Picture:
         _draw_chart(picture, charts[name], name, data)
         y += h + GAP
     _draw_errors(picture, charts["requests"], data)
-    _draw_markers(picture, charts["requests"], y - GAP, data)
-    _draw_time_axis(picture, charts["pods"])
+    draw_markers(picture, charts["requests"], y - GAP, data)
+    draw_time_axis(picture, charts["pods"])
     _draw_notes(picture, y + 16, data)
     return picture
+
+
+def draw_clients(picture: Picture, data: Frame) -> float:
+    """Draw the card of the load's clients, and return its height."""
+    width = picture.width
+    is_narrow = width < STACK_BELOW
+    h = CARD_HEIGHT + 30 * is_narrow
+    body = diagram.draw_card(0, 0, width, h) + draw_label(12, 21, "Clients", 60, bold=True)
+    if data["name"]:
+        body += draw_label(76, 21, data["url"], width - (84 if is_narrow else 520), fill="muted")
+    picture.put("clients", 0, 0, width, h, body, layer=GROUND)
+    return h
+
+
+def draw_requests(picture: Picture, chart: Chart, data: Frame) -> None:
+    """Draw the chart of the rate, with the requests that failed."""
+    chart = chart._replace(top=_get_axis_max("requests", data["columns"]))
+    _draw_chart(picture, chart, "requests", data)
+    _draw_errors(picture, chart, data)
 
 
 def describe_caveats(data: Frame, ending: str = "; ") -> str:
@@ -151,14 +157,18 @@ def _draw_chart(picture: Picture, chart: Chart, name: str, data: Frame) -> None:
             amounts = [column["latency"] and column["latency"][position] for column in columns]
             curves += _draw_curve(chart, columns, amounts, tone, dash=dash)
     else:
-        units = {"requests": "{} a second", "cpu": "{:.2f} cores", "pods": "{} in the pool"}
+        units = {"requests": "{} a second", "cpu": "{:.2f} cores", "pods": "{} serving"}
         if "ended" in data:
             # The headline can describe a much later moment than the load's last figures.
             units[name] = f"{{:g}} at {format_elapsed_time(data['ended'])}"
-        body += draw_label(0, 28, units[name].format(values[name]), chart.x - 6, fill="muted")
+        text, ink = units[name].format(values[name]), "muted"
+        if name == "requests" and values["errors"] and chart.h < CHARTS[name][1]:
+            # A low chart has no third line for the failures.
+            text, ink = f"{values['errors']} of {values[name]} fail", "deep-alarm"
+        body += draw_label(0, 28, text, chart.x - 6, fill=ink)
         amounts = [column[name] for column in columns]
         curves = _draw_curve(chart, columns, amounts, tone, fill=get_tint(tone))
-    if name == "requests" and values["errors"]:
+    if name == "requests" and values["errors"] and chart.h >= CHARTS[name][1]:
         body += diagram.draw_verdict(5, 41, passed=False, r=7)
         body += draw_label(16, 46, f"{values['errors']} fail", 86, bold=True, fill="deep-alarm")
     if name == "cpu" and columns[-1]["limit"]:
@@ -219,7 +229,7 @@ def _draw_errors(picture: Picture, chart: Chart, data: Frame) -> None:
         picture.put(f"errors/{position}", x, y, w, chart.h, body, label=label, **named)
 
 
-def _draw_markers(picture: Picture, chart: Chart, bottom: float, data: Frame) -> None:
+def draw_markers(picture: Picture, chart: Chart, bottom: float, data: Frame) -> None:
     """Draw the markers that fit, the most important first, and label them where there is room."""
     taken: list[tuple[float, float]] = []
 
@@ -232,12 +242,10 @@ def _draw_markers(picture: Picture, chart: Chart, bottom: float, data: Frame) ->
     def locate(marker: Frame) -> float:
         return chart.x + chart.time_to_x(marker["time"]) - MARKER_WIDTH / 2
 
+    # An autoscaler's own charts show its decisions better than markers do.
+    minor = (*MINOR_MARKERS, "HPA") if "autoscaler" in data else MINOR_MARKERS
     ranked = sorted(
-        (
-            m
-            for m in data["markers"]
-            if m["label"] not in MINOR_MARKERS or m["event"] == data["focus"]
-        ),
+        (m for m in data["markers"] if m["label"] not in minor or m["event"] == data["focus"]),
         key=lambda marker: (marker["event"] != data["focus"], PRIORITY.index(marker["label"])),
     )
     # All markers are placed before any label, so that a label cannot hide one of them.
@@ -275,7 +283,7 @@ def _draw_markers(picture: Picture, chart: Chart, bottom: float, data: Frame) ->
         picture.add(f"guide/{event}", left + middle, 0, guide, layer=LINES)
 
 
-def _draw_time_axis(picture: Picture, chart: Chart) -> None:
+def draw_time_axis(picture: Picture, chart: Chart) -> None:
     step = next((s for s in TIME_STEPS if s / chart.span * chart.w >= 60), TIME_STEPS[-1])
     first, body = math.ceil(chart.start / step) * step, ""
     for time in range(first, int(chart.start + chart.span) + 1, step):
@@ -289,7 +297,7 @@ def _draw_time_axis(picture: Picture, chart: Chart) -> None:
 
 def _draw_notes(picture: Picture, y: float, data: Frame) -> None:
     """Draw the caveats of the charts, and the main kind of failure or the selected one."""
-    w, lines = picture.width, 5 if picture.width < STACK_BELOW else 2
+    w = picture.width
     note = f"{describe_caveats(data)}answered requests only, not timeouts"
     chart = picture.piece("chart/latency")
     assert chart is not None
@@ -304,7 +312,13 @@ def _draw_notes(picture: Picture, y: float, data: Frame) -> None:
         body = diagram.draw_verdict(9, 20, passed=True)
         body += draw_label(24, 24, "No request failed in this period.", w - 24)
         picture.put("healthy", 0, y, w, 32, body)
-        return
+    else:
+        draw_failure(picture, y, data)
+
+
+def draw_failure(picture: Picture, y: float, data: Frame) -> None:
+    """Draw the selected kind of failure, or else the main one."""
+    w, lines = picture.width, 5 if picture.width < STACK_BELOW else 2
     failure, others = data["failures"][0], data["failure_kinds"] - 1
     text = f"{failure['error']}: {describe_failure(failure)}".replace("default/", "")
     more = f"+{others} more" if others else ""

@@ -9,18 +9,20 @@ from collections.abc import Sequence
 from itertools import takewhile
 from typing import Any
 
-from kubelab.addons.load.client import DEFAULT, get_loads
+from kubelab.addons.load.client import get_loads
 from kubelab.addons.load.state import Load
 from kubelab.addons.load.statistics import SecondStats, compute_percentiles, get_merged_histogram
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import key_of
 from kubelab.explain.index import Index, index_of
 from kubelab.sim.kernel import SECOND, Event
-from kubelab.views.core.cursor import Cursor
+from kubelab.views.core.cursor import Cursor, get_time_ns
 from kubelab.views.core.desk import get_desk
 from kubelab.views.core.drawing.evidence import cite
 from kubelab.views.load_view import markers
-
-Frame = dict[str, Any]
+from kubelab.views.load_view.autoscaling import Frame, describe_autoscaler, get_creation_time
+from kubelab.views.load_view.clock import get_first_time, ns_to_view_time, to_view_time
+from kubelab.views.load_view.subject import find_autoscaler, get_shown_name, list_autoscalers
 
 # The time axis covers at least this many seconds, in at most this many columns.
 MIN_SPAN_SECONDS, MAX_COLUMNS = 60, 150
@@ -36,12 +38,6 @@ def _get_event_topic(event: Event) -> str:
     return "marker" if markers.get_marker_label(event) else ""
 
 
-def get_shown_name(cluster: ClusterLike, options: dict[str, Any]) -> str:
-    """Return the name of the chosen load, or else of the default or the newest one."""
-    loads = get_loads(cluster.world)
-    return options["name"] or (DEFAULT if DEFAULT in loads else next(reversed(list(loads)), ""))
-
-
 def _find_url(cluster: ClusterLike, event: int, load: Load) -> str:
     """Return the URL that a load had at an event, because starting it again can change it."""
     index = index_of(cluster, "load starts", _get_started_load)
@@ -53,60 +49,103 @@ def _get_started_load(event: Event) -> str:
     return str(event.detail["load"]) if (event.target, event.verb) == ("load", "begin") else ""
 
 
-def to_view_time(cluster: ClusterLike, seconds: float) -> float:
-    """Convert a load's time to the clock of views, which starts over when a cluster is opened."""
-    return seconds - (cluster.trace[0].ns - cluster.world.epoch) / SECOND
-
-
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> Frame:
     """Return the data for the moment that a cursor points to."""
     loads = get_loads(cluster.world)
     name = get_shown_name(cluster, options)
-    load = loads.get(name)
-    if load is None:
-        return {"name": "", "urls": _get_service_urls(cluster, cursor.event), "columns": []}
-    recorded = load.recorder.seconds
-    count = bisect_right(recorded, cursor.event, key=lambda second: second.event)
-    seconds = recorded[max(0, count - options["last"]) : count]
-    seconds = [second for second in seconds if second.time > seconds[-1].time - options["last"]]
+    load, scaler = loads.get(name), find_autoscaler(cluster, cursor.event, options)
     data: Frame = {
-        "name": name,
-        "names": list(loads),
-        "url": _find_url(cluster, cursor.event, load),
-        "rps": load.rps if load.is_running else 0.0,
-        "is_adjustable": not load.spec.workers,
-        "varies": load.is_running and callable(load.spec.rps),
+        "name": "",
         "columns": [],
+        "autoscalers": list(map(key_of, list_autoscalers(cluster, cursor.event))),
+        **({"draft": options["draft"]} if "draft" in options else {}),
     }
-    if not seconds or seconds[-1].event <= cluster.trace.begins:
+    if load is None:
+        data["urls"] = _get_service_urls(cluster, cursor.event)
+    else:
+        data |= {
+            "name": name,
+            "names": list(loads),
+            "url": _find_url(cluster, cursor.event, load),
+            "rps": load.rps if load.is_running else 0.0,
+            "is_adjustable": not load.spec.workers,
+            "varies": load.is_running and callable(load.spec.rps),
+        }
+    seconds = _list_seconds(cluster, load, cursor.event, options["last"]) if load else []
+    if scaler:
+        # An autoscaler goes on after its load has stopped, so its period ends with the clock.
+        end = ns_to_view_time(cluster, get_time_ns(cluster.trace, cursor))
+        earliest = max(end - options["last"], get_first_time(cluster))
+        seconds = [one for one in seconds if to_view_time(cluster, one.time) > earliest]
+        starts = [to_view_time(cluster, one.time - 1) for one in seconds[:1]]
+        start = max(earliest, min([get_creation_time(cluster, scaler), *starts]))
+        data["autoscaler"] = describe_autoscaler(cluster, cursor, scaler, start)
+    elif seconds:
+        start, end = (to_view_time(cluster, one) for one in (seconds[0].time - 1, seconds[-1].time))
+    else:
         return data
-    index = index_of(cluster, "load", _get_event_topic)
-    start = seconds[0].time - 1
-    span = max(MIN_SPAN_SECONDS, round(seconds[-1].time - start))
-    step = math.ceil(span / MAX_COLUMNS)
+    span, index = (
+        max(MIN_SPAN_SECONDS, round(end - start)),
+        index_of(cluster, "load", _get_event_topic),
+    )
+    data |= {
+        "start": start,
+        "span": span,
+        "markers": _list_markers(cluster, index, cursor, start, start + span + 1, name),
+        "focus": cursor.focus,
+        "is_at_event": _is_at_event(cluster, cursor),
+    }
+    if load and seconds:
+        data |= _describe_results(cluster, cursor, seconds, span)
+        data |= _list_failures(cluster, index, cursor.event, load, seconds)
+    return data
+
+
+def _list_seconds(cluster: ClusterLike, load: Load, event: int, last: int) -> list[SecondStats]:
+    """Return the last seconds that a load had counted by an event."""
+    recorded = load.recorder.seconds
+    count = bisect_right(recorded, event, key=lambda second: second.event)
+    seconds = recorded[max(0, count - last) : count]
+    if not seconds or seconds[-1].event <= cluster.trace.begins:
+        return []
+    return [second for second in seconds if second.time > seconds[-1].time - last]
+
+
+def _is_at_event(cluster: ClusterLike, cursor: Cursor) -> bool:
+    """Check whether the view has stopped at an event that is news, unlike a routine count."""
+    if cursor.focus <= cluster.trace.begins:
+        return False
+    event = cluster.trace[cursor.focus - 1]
+    if (event.target, event.verb) == ("load", "tick"):
+        return bool(event.detail.get("problem"))
+    return cursor.focus == cursor.event
+
+
+def _describe_results(
+    cluster: ClusterLike, cursor: Cursor, seconds: Sequence[SecondStats], span: int
+) -> Frame:
+    """Return the columns of the charts, the figures of the last second, and the totals."""
+    start, step = seconds[0].time - 1, math.ceil(span / MAX_COLUMNS)
     groups: dict[int, list[SecondStats]] = {}
     for second in seconds:
         groups.setdefault(int((second.time - start - 0.5) // step), []).append(second)
     tick = cluster.trace[seconds[-1].event - 1]
-    sampled = sum(second.sampled for second in seconds)
-    if cluster.trace.begins < cursor.focus < tick.id:
-        focus = cluster.trace[cursor.focus - 1]
-        if (focus.target, focus.verb) == ("load", "tick"):
-            # Not every second is a step, but the sentence must agree with the numbers next to it.
-            data["sentence"] = cluster.tell(tick)
-    if cluster.trace[cursor.event - 1].ns - tick.ns > 2 * SECOND:
-        data["ended"] = to_view_time(cluster, seconds[-1].time)
-    return data | {
-        "start": to_view_time(cluster, start),
-        "span": span,
+    requests, sampled = sum(one.requests for one in seconds), sum(one.sampled for one in seconds)
+    failed = [second for second in seconds if second.failures]
+    data: Frame = {
         "columns": [_summarize_column(cluster, group) for group in groups.values()],
         "latest": {field: cite(tick, field) for field in LATEST},
-        "markers": _list_markers(cluster, index, cursor, start, start + span + 1, name),
-        "focus": cursor.focus,
-        **({"sampled": sampled / sum(second.requests for second in seconds)} if sampled else {}),
+        "totals": {
+            "requests": requests,
+            "errors": sum(second.errors for second in failed),
+            "last_error": to_view_time(cluster, failed[-1].time) if failed else None,
+        },
+        **({"sampled": sampled / requests} if sampled else {}),
         **({"stand_in": True} if any(second.reaches_stand_in for second in seconds) else {}),
-        **_list_failures(cluster, index, cursor.event, load, seconds),
     }
+    if (age_ns := cluster.trace[cursor.event - 1].ns - tick.ns) > 2 * SECOND:
+        data |= {"ended": to_view_time(cluster, seconds[-1].time), "age": age_ns / SECOND}
+    return data
 
 
 def _summarize_column(cluster: ClusterLike, seconds: Sequence[SecondStats]) -> Frame:
@@ -138,15 +177,14 @@ def _list_markers(
     cluster: ClusterLike, index: Index, cursor: Cursor, start: float, end: float, name: str
 ) -> list[Frame]:
     """List the marked events between two times, the oldest first."""
-    epoch = cluster.world.epoch
     events = (cluster.trace[number - 1] for number in index.iter_backward("marker", cursor.event))
-    since = takewhile(lambda event: (event.ns - epoch) / SECOND >= start - 1e-3, events)
-    recent = [event for event in since if (event.ns - epoch) / SECOND <= end]
+    since = takewhile(lambda event: ns_to_view_time(cluster, event.ns) >= start - 1e-3, events)
+    recent = [event for event in since if ns_to_view_time(cluster, event.ns) <= end]
     recent.sort(key=lambda event: markers.PRIORITY.index(markers.get_marker_label(event)))
     return [
         {
             "event": event.id,
-            "time": to_view_time(cluster, (event.ns - epoch) / SECOND),
+            "time": ns_to_view_time(cluster, event.ns),
             "label": markers.get_marker_label(event),
             "text": markers.get_marker_text(event),
             "texts": markers.list_marker_texts(event, recent, name),

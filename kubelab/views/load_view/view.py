@@ -7,26 +7,31 @@ from typing import Any
 
 from kubelab.addons.load.client import get_loads
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import key_of, uid_of
+from kubelab.control_plane.controllers.podautoscaler.reading import READING_KEY
+from kubelab.explain.apps.autoscalers import AUTOSCALER
 from kubelab.node.runtime.work import MAX_RPS
 from kubelab.sim.interface import arguments
 from kubelab.sim.kernel import Event
 from kubelab.views.core.arguments import Misuse, require_cluster, require_one_of
 from kubelab.views.core.controls.control import Control, join_command
 from kubelab.views.core.cursor import Cursor
-from kubelab.views.core.drawing.picture import STACK_BELOW
+from kubelab.views.core.drawing.picture import STACK_BELOW, Picture
 from kubelab.views.core.frames.words import Table, Words, plural
 from kubelab.views.core.stepping.steppers import AxisStepper
 from kubelab.views.core.view import Kind, View
-from kubelab.views.load_view import markers
+from kubelab.views.load_view import autoscaling_drawing, drawing, markers, settings
+from kubelab.views.load_view.autoscaling import CHECK, Frame
+from kubelab.views.load_view.clock import format_elapsed_time, to_view_time
 from kubelab.views.load_view.drawing import (
     describe_caveats,
     describe_failure,
-    draw,
-    format_elapsed_time,
     format_latency,
     round_up,
 )
-from kubelab.views.load_view.frame import Frame, build_frame, get_shown_name, to_view_time
+from kubelab.views.load_view.frame import build_frame
+from kubelab.views.load_view.subject import find_autoscaler, get_shown_name
+from kubelab.views.load_view.summary import summarize_period
 
 MAX_SECONDS = 86_400
 # With steps by decision, the view also stops once in this many seconds.
@@ -35,12 +40,15 @@ STEP_SECONDS = 5
 PREVIEW_SECONDS = 10
 FIRST_RPS = 50
 MAX_TABLE_ROWS = 12
+# The entry for the charts that an autoscaler takes the place of.
+LATENCY = "Latency and CPU"
 
 
 def load(
     cluster: ClusterLike,
     name: str | None = None,
     *,
+    hpa: str | bool = True,
     last: int = 600,
     by: str = "decision",
     play: bool = False,
@@ -52,12 +60,19 @@ def load(
     The latency chart covers only the requests that got an HTTP response, so it leaves out timeouts.
     The slider changes the rate and then runs the cluster for ten seconds.
 
+    If a HorizontalPodAutoscaler scales the load's pods, its metric, its recommendations and the
+    nodes take the place of latency and CPU usage. Click a check to see its calculation. Two more
+    sliders preview another target or stabilization window. These charts also work without a load.
+
     Args:
         cluster: The cluster.
         name: The load to show. The default is the one named `default`, or else the newest one.
+        hpa: The autoscaler to show, as `name` or `namespace/name`. The default is the first one
+            whose pods the load reaches. With False, the view shows latency and CPU usage.
         last: How many seconds to show, up to a day.
-        by: The size of a step. `decision` stops at each marked event and every five seconds.
-            `message` stops every second. `outcome` runs the cluster until it has settled.
+        by: The size of a step. `decision` stops at each marked event, at each of the autoscaler's
+            checks, and every five seconds of a load. `message` stops every second. `outcome` runs
+            the cluster until it has settled.
         play: Whether to ask you to predict each step before showing it.
         projector: Whether to use larger text for presenting.
 
@@ -65,7 +80,7 @@ def load(
         The interactive view. Make it the last expression of a notebook cell to display it.
 
     Raises:
-        ValueError: An argument is invalid, or there is no load with this name.
+        ValueError: An argument is invalid, or there is no load or autoscaler with this name.
 
     Example:
         >>> c.load.start("http://web/", rps=100)
@@ -77,10 +92,22 @@ def load(
         raise Misuse(f"there is no load named {name!r}; {known}")
     options = {
         "name": name or "",
+        "hpa": hpa if isinstance(hpa, bool) else _require_autoscaler(cluster, hpa),
         "last": arguments.check_integer(last, "last", 1, MAX_SECONDS),
         "url": "",
     }
     return View(cluster, KIND, options, by=by, play=play, projector=projector)
+
+
+def _require_autoscaler(cluster: ClusterLike, name: str) -> str:
+    """Return the key of the autoscaler with a name, which needs no namespace if it is unique."""
+    keys = list(map(key_of, cluster.moment().list(AUTOSCALER)))
+    matches = [key for key in keys if name in (key, key.partition("/")[2])]
+    if f"default/{name}" in matches or len(matches) == 1:
+        return min(matches, key=lambda key: key != f"default/{name}")
+    known = f"choose one of {', '.join(keys)}" if keys else "create one with kubectl autoscale"
+    problem = "are several autoscalers" if matches else "is no autoscaler"
+    raise Misuse(f"there {problem} named {name!r}; {known}")
 
 
 def build_step_filter(
@@ -89,6 +116,9 @@ def build_step_filter(
     """Return the test for the events at which the view stops."""
 
     def is_stop(event: Event) -> bool:
+        if READING_KEY in event.detail and not markers.get_marker_label(event):
+            scaler = find_autoscaler(cluster, event.id, options)
+            return scaler is not None and uid_of(scaler) == event.detail[READING_KEY]["uid"]
         if event.target != "load" or event.verb not in ("tick", "failed"):
             return bool(markers.get_marker_label(event))
         if event.detail["load"] != get_shown_name(cluster, options):
@@ -100,9 +130,39 @@ def build_step_filter(
     return is_stop
 
 
+def has_routine_steps(cluster: ClusterLike, by: str, options: dict[str, Any]) -> bool:
+    """Check for a running load or an autoscaler, either of which has a step at regular times."""
+    return bool(cluster.world.continuous or find_autoscaler(cluster, len(cluster.trace), options))
+
+
+def draw(data: Frame, width: float) -> Picture:
+    return (autoscaling_drawing if "autoscaler" in data else drawing).draw(data, width)
+
+
 def build_inputs(view: View, data: Frame) -> list[Control]:
+    """Return the controls of the load and of the autoscaler."""
+    controls = _list_load_controls(view, data)
+    if data["autoscalers"]:
+        shown = _name_charts(data["autoscaler"]["key"]) if "autoscaler" in data else LATENCY
+        charts = [*map(_name_charts, data["autoscalers"]), LATENCY]
+        choice = Control("charts", "Charts", "choice", shown, options=charts)
+        if "autoscaler" in data:
+            choice.at, choice.width = ("autoscaler", 12, 3), 168
+        controls.append(choice)
+    if "autoscaler" in data:
+        controls += settings.list_controls(view, data)
+    if data["name"] or "autoscaler" in data:
+        controls.append(Control("minute", "Run 1 minute", run="sleep 60"))
+    return controls
+
+
+def _name_charts(key: str) -> str:
+    return f"HPA {key.removeprefix('default/')}"
+
+
+def _list_load_controls(view: View, data: Frame) -> list[Control]:
     """Return the rate slider, or the controls that start a first load."""
-    x, y = (12, 36) if view.width < STACK_BELOW else (76, 6)
+    x, y = (12, 33) if view.width < STACK_BELOW else (76, 3)
     if not data["name"]:
         url = view.options["url"] or next(iter(data["urls"]), "")
         command = join_command("load", url, FIRST_RPS)
@@ -127,13 +187,14 @@ def build_inputs(view: View, data: Frame) -> list[Control]:
         peak = max([data["rps"], *(column["requests"] / 1.5 for column in data["columns"])])
         most = round(min(MAX_RPS, round_up(max(100, 3 * peak))))
         text = f"{data['rps']:.4g}" if data["rps"] < 1000 else f"{data['rps']:.0f}"
+        noun = "request" if text == "1" else "requests"
         row.append(
             Control(
                 "rps",
                 "Rate",
                 "range",
                 data["rps"],
-                f"{text} requests per second{', varying' if data['varies'] else ''}",
+                f"{text} {noun} per second{', varying' if data['varies'] else ''}",
                 max=most,
                 step=most // 100,
                 run=lambda rps: join_command("set_rate", rps, data["name"]),
@@ -143,20 +204,29 @@ def build_inputs(view: View, data: Frame) -> list[Control]:
                 at=("clients", -12, y),
             )
         )
-    return [*row, Control("minute", "Run 1 minute", run="sleep 60")]
+    return row
 
 
 def apply_input(view: View, name: str, value: str) -> View:
-    """Choose the load to show, or the URL of the first one."""
-    if require_one_of(name, ("name", "url"), "the input") == "url":
+    """Choose the load or the charts to show, or the URL of the first load."""
+    view.end_preview()
+    if require_one_of(name, ("name", "url", "charts"), "the input") == "url":
         return view.change(url=value.strip())
+    if name == "charts":
+        charts = {_name_charts(key): key for key in view.frame["autoscalers"]} | {LATENCY: False}
+        return view.change(hpa=charts[require_one_of(value, list(charts), "the charts")])
     return view.change(name=require_one_of(value, list(get_loads(view.cluster.world)), "the load"))
 
 
 def build_details(
     cluster: ClusterLike, cursor: Cursor, data: Frame, kind: str, name: str
 ) -> list[list[str]]:
-    """Explain the selected kind of failure, with the path of the first request that had it."""
+    """Explain the selected check, or a kind of failure with the path of its first request."""
+    if kind == CHECK:
+        check = data["autoscaler"]["focus"] if "autoscaler" in data else None
+        if check is None or str(check["event"]) != name:
+            return [["check", "not in the period shown"]]
+        return [["time", format_elapsed_time(check["time"])], *check["steps"]]
     row = next(
         (r for r in data.get("failures", ()) if name == f"{data['name']}/{r['number']}"), None
     )
@@ -183,10 +253,46 @@ def build_details(
 
 
 def describe_frame(data: Frame) -> Words:
-    """Describe the charts for screen readers and for the tables of the picture."""
-    if not data["columns"]:
+    """Describe the charts for the headline, for screen readers and for the picture's tables."""
+    if not (data["columns"] or "autoscaler" in data):
         alt = "The load has no results yet." if data["name"] else "No load is running."
         return Words(alt=alt, sentence="" if data["name"] else alt, tells_age=bool(data["name"]))
+    parts = [_describe_load(data)] if data["columns"] else []
+    parts += [_describe_autoscaler(data["autoscaler"])] if "autoscaler" in data else []
+    tables = [*(table for part in parts for table in part.tables), _list_events(data)]
+    is_step = data["is_at_event"] and "draft" not in data
+    return Words(
+        alt=" ".join(part.alt for part in parts),
+        result=None if is_step else summarize_period(data),
+        shows_state=not is_step,
+        tells_age=is_step,
+        tables=tuple(table for table in tables if table.rows),
+    )
+
+
+def _describe_autoscaler(scaler: Frame) -> Words:
+    alt = f"Charts of the autoscaler of {scaler['app']}."
+    if check := scaler["focus"]:
+        alt += f" At the check at {format_elapsed_time(check['time'])}, {check['sentence']}."
+    checks = scaler["checks"]
+    # Of many checks, those remain at which the recommendation or the size has changed.
+    sizes = [(one["proposed"], one["desired"]) for one in checks]
+    changes = [one for at, one in enumerate(checks) if not at or sizes[at] != sizes[at - 1]]
+    rows = tuple(
+        (
+            format_elapsed_time(one["time"]),
+            one["usage"],
+            str(one["proposed"]) if one["metric"] else "",
+            "failed" if one["desired"] is None else str(one["desired"]),
+        )
+        for one in (checks if len(checks) <= MAX_TABLE_ROWS else changes[-2 * MAX_TABLE_ROWS :])
+    )
+    return Words(
+        alt, tables=(Table("Checks", ("time", "measured", "recommended", "wanted"), rows),)
+    )
+
+
+def _describe_load(data: Frame) -> Words:
     latest = {field: fact["value"] for field, fact in data["latest"].items()}
     median = f"The median latency of the responses was {format_latency(latest['p50'])}. "
     alt = (
@@ -213,6 +319,13 @@ def describe_frame(data: Frame) -> Words:
     failures = tuple(
         (f["error"], str(f["requests"]), describe_failure(f)) for f in data["failures"]
     )
+    results = Table("Results", heads, series)
+    return Words(
+        alt, tables=(results, Table("Failures", ("error", "requests", "reason"), failures))
+    )
+
+
+def _list_events(data: Frame) -> Table:
     ranked = sorted(
         data["markers"], key=lambda m: (markers.PRIORITY.index(m["label"]), -m["event"])
     )
@@ -220,18 +333,7 @@ def describe_frame(data: Frame) -> Words:
     events = tuple((format_elapsed_time(m["time"]), m["sentence"]) for m in listed)
     if omitted := len(ranked) - len(listed):
         events += (("", f"and {plural(omitted, 'other event')}"),)
-    tables = (
-        Table("Results", heads, series),
-        Table("Failures", ("error", "requests", "reason"), failures),
-        Table("Events", ("time", "event"), events),
-    )
-    return Words(
-        alt=alt,
-        sentence=data.get("sentence", ""),
-        # The view's own sentence describes the latest second rather than the step.
-        tells_age=not data.get("sentence"),
-        tables=tuple(table for table in tables if table.rows),
-    )
+    return Table("Events", ("time", "event"), events)
 
 
 KIND = Kind(
@@ -244,7 +346,7 @@ KIND = Kind(
     controls=build_inputs,
     use=apply_input,
     details=build_details,
-    routine=lambda cluster, by, options: bool(cluster.world.continuous),
+    routine=has_routine_steps,
     stepper=AxisStepper,
     component=None,
 )

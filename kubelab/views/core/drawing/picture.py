@@ -39,6 +39,7 @@ TRANSIENT_KINDS = (
     "query",
     "lookup",
     "chip",
+    "check",
     "call",
     "log",
     "answer",

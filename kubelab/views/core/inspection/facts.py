@@ -27,12 +27,15 @@ from kubelab.views.core.inspection.descriptions import describe_component
 HEAL = Control("heal", "Heal all links", run="heal")
 
 
+# The titles of the items whose names mean nothing to the user.
+TITLES = {"failure": "Why the request failed", "check": "The autoscaler's calculation"}
 # Selectable items that are neither API objects nor components.
 NON_OBJECT_KINDS = (
     "load",
     "key",
     "hop",
     "failure",
+    "check",
     "revision",
     "query",
     "lookup",
@@ -118,7 +121,7 @@ def describe_selection(
     if kind == "message":
         return _describe_link(cluster, name)
     if kind in NON_OBJECT_KINDS:
-        title = "Why the request failed" if kind == "failure" else name
+        title = TITLES.get(kind, name)
         return {"kind": kind, "name": name, "title": title, "rows": [], "kubectl": "", "event": 0}
     obj = find_object(cursor.read_store(cluster), kind, name)
     namespace, short = split_name(name)

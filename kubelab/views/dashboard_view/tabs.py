@@ -101,7 +101,7 @@ def _create_view(cluster: ClusterLike, tab: str, cursor: Cursor) -> View:
             view.player.button_size, view.player.python_by = Size(BY_CHAPTER), view.by
         return view
     openers: dict[str, Callable[[ClusterLike], View]] = {
-        "traffic": views.load,
+        "traffic": _open_load,
         "request": partial(_open_request, kind=kind, name=name),
         "node": views.kubelet,
     }
@@ -158,6 +158,14 @@ def _choose_options(tab: str, view: View) -> Mapping[str, object]:
         key = options["opened"].key if options["opened"] else ""
         options["prefix"] = choose_prefix(view.cluster, view.options["prefix"], key)
     return {name: asked.get(name, value) for name, value in options.items()}
+
+
+def _open_load(cluster: ClusterLike) -> View:
+    from kubelab.views.load_view.view import open_for_question
+
+    experiment = get_desk(cluster).experiment
+    is_asked = experiment is not None and experiment.tab == "traffic"
+    return open_for_question(cluster) if is_asked else views.load(cluster)
 
 
 def _open_request(cluster: ClusterLike, kind: str, name: str) -> View:

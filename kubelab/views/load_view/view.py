@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
+from dataclasses import replace
 from typing import Any
 
 from kubelab.addons.load.client import get_loads
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import key_of, uid_of
+from kubelab.control_plane.controllers.podautoscaler.horizontal import HorizontalController
 from kubelab.control_plane.controllers.podautoscaler.reading import READING_KEY
 from kubelab.explain.apps.autoscalers import AUTOSCALER
+from kubelab.explain.chapters.chapter import CHANGE, Chapter
+from kubelab.explain.story import Story
 from kubelab.node.runtime.work import MAX_RPS
 from kubelab.sim.interface import arguments
 from kubelab.sim.kernel import Event
@@ -18,7 +22,8 @@ from kubelab.views.core.controls.control import Control, join_command
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing.picture import STACK_BELOW, Picture
 from kubelab.views.core.frames.words import Table, Words, plural
-from kubelab.views.core.stepping.steppers import AxisStepper
+from kubelab.views.core.kind import BY_CHAPTER
+from kubelab.views.core.stepping.steppers import AxisStepper, ChapterStepper
 from kubelab.views.core.view import Kind, View
 from kubelab.views.load_view import autoscaling_drawing, drawing, markers, settings
 from kubelab.views.load_view.autoscaling import CHECK, Frame
@@ -350,3 +355,17 @@ KIND = Kind(
     stepper=AxisStepper,
     component=None,
 )
+
+
+def _list_decisions(cluster: ClusterLike, story: Story, _: Mapping[str, object]) -> list[Chapter]:
+    """Leave out the chapters that carry out a new size, which take no time on the charts."""
+    chapters = story.list_chapters(cluster)
+    if not any(one.actor == HorizontalController.name for one in chapters):
+        return chapters
+    return [one for one in chapters if one.kind != CHANGE or one.actor == HorizontalController.name]
+
+
+def open_for_question(cluster: ClusterLike) -> View:
+    """Open the view with the chapters of the story as its steps, which lead to a verdict."""
+    kind = replace(KIND, stepper=ChapterStepper, retell=_list_decisions)
+    return View(cluster, kind, load(cluster).options, by=BY_CHAPTER)

@@ -38,6 +38,7 @@ def pieces(view, prefix):
 def test_every_number_comes_from_the_trace(spike, quiet):
     audit = Audit()
     audit.check(views.load(spike.fork()), since=len(quiet.trace))
+    audit.check(views.load(spike.fork(), hpa=False), since=len(quiet.trace))
     audit.assert_true(claimed={"begin", "tick", "failed", "sync"})
 
 
@@ -52,7 +53,7 @@ def test_the_charts_agree_with_the_statistics(spike):
 
 
 def test_the_past_shows_only_what_had_happened(spike, check_picture):
-    view = views.load(spike.fork())
+    view = views.load(spike.fork(), hpa=False)
     view.jump(next(m["event"] for m in view.frame["markers"] if m["label"] == "HPA"))
     assert {column["pods"] for column in view.frame["columns"]} == {1}
     check_picture(view)
@@ -129,7 +130,7 @@ def test_a_node_failure_is_named_and_sample_requests_are_not_called_curl(quiet):
 
 
 def test_a_label_does_not_hide_the_next_marker(spike):
-    view = views.load(spike)
+    view = views.load(spike, hpa=False)
     markers = view.frame["markers"]
     rate = [marker for marker in markers if marker["label"] == "rate"][-1]
     hpa = next(marker for marker in markers if marker["label"] == "HPA")

@@ -1,6 +1,7 @@
 kind: Question
 title: What if the traffic stops?
 ask: The autoscaler has grown web to 3 pods, and all traffic stops. When is web back to 1 pod?
+view: traffic
 start:
   nodes: 2
   apply: [web.yaml, service.yaml]

@@ -64,6 +64,7 @@ VIEWS = {
     "dns": ("pod", "name"),
     "node": ("pod",),
     "request": ("pod", "url"),
+    "traffic": (),
     TERMINAL: (),
 }
 # The `Cluster` arguments that an item may set. The others could escape the sandbox.

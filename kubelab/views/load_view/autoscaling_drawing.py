@@ -126,7 +126,7 @@ def _draw_metric(picture: Picture, chart: Chart, scaler: Frame) -> None:
             body += draw_path(f"M{line}", stroke=f"deep-{USAGE}")
             body += _draw_dots(points, USAGE, _get_dot_size(chart) - 1)
     failed = (chart.time_to_x(one["time"]) for one in scaler["checks"] if one["desired"] is None)
-    for _, close in groupby(failed, lambda x: x // 10):
+    for _, close in groupby(failed, lambda x: int(x // 10)):
         body += diagram.draw_verdict(next(close), chart.h / 2, passed=False, r=5)
     texts = []
     if checks:

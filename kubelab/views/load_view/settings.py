@@ -84,23 +84,26 @@ def describe_settings(scaler: Obj) -> Settings:
 
 
 class Sliders(NamedTuple):
-    """The sliders of an autoscaler as it is stored. `index` is the metric whose target they set."""
+    """The sliders of an autoscaler as it is stored. `position` is the metric whose target they set."""
 
     scaler: Target
-    index: int
+    position: int
 
     @property
     def stored(self) -> dict[str, float]:
         settings = describe_settings(self.scaler.obj)
-        return {"target": settings["targets"][self.index]["amount"], "window": settings["window"]}
+        return {
+            "target": settings["targets"][self.position]["amount"],
+            "window": settings["window"],
+        }
 
     def build_commands(self, edits: Mapping[str, float]) -> list[str]:
         changes: dict[str, object] = {}
         if "target" in edits:
             # A patch replaces the whole list of metrics.
             metrics = changes["metrics"] = thaw(self.scaler.obj["spec"]["metrics"])
-            target = _get_source(metrics[self.index])["target"]
-            unit = describe_settings(self.scaler.obj)["targets"][self.index]["unit"]
+            target = _get_source(metrics[self.position])["target"]
+            unit = describe_settings(self.scaler.obj)["targets"][self.position]["unit"]
             amount = round(edits["target"]) if unit == "%" else f"{edits['target']:.12g}{unit}"
             target[_find_amount_field(target)] = amount
         if "window" in edits:

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator
-from itertools import groupby, pairwise
+from itertools import groupby
 from operator import itemgetter
 
 from kubelab.control_plane.controllers.podautoscaler.horizontal import PERIOD_SECONDS
@@ -83,10 +84,11 @@ def list_rescales(scaler: Frame) -> list[tuple[int, int]]:
     changes = (one for one in scaler["checks"] if one["desired"] not in (None, one["current"]))
     stored = [one for one in changes if is_stored(one)]
     # After a conflict, the check is repeated at once.
+    ends = [*(one["time"] for one in stored[1:]), math.inf]
     return [
         (check["current"], check["desired"])
-        for check, following in pairwise([*stored, None])
-        if following is None or following["time"] - check["time"] >= WRITE_SECONDS
+        for check, end in zip(stored, ends, strict=False)
+        if end - check["time"] >= WRITE_SECONDS
     ]
 
 

@@ -141,7 +141,9 @@ def has_routine_steps(cluster: ClusterLike, by: str, options: dict[str, Any]) ->
 
 
 def draw(data: Frame, width: float) -> Picture:
-    return (autoscaling_drawing if "autoscaler" in data else drawing).draw(data, width)
+    if "autoscaler" in data:
+        return autoscaling_drawing.draw(data, width)
+    return drawing.draw(data, width)
 
 
 def build_inputs(view: View, data: Frame) -> list[Control]:

@@ -84,7 +84,7 @@ def describe_settings(scaler: Obj) -> Settings:
 
 
 class Sliders(NamedTuple):
-    """The sliders of an autoscaler as it is stored. `position` is the metric whose target they set."""
+    """The sliders of a stored autoscaler. `position` is the metric whose target they set."""
 
     scaler: Target
     position: int

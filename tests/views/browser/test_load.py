@@ -4,6 +4,7 @@ import pytest
 
 from kubelab import views
 from tests.addons.load.apps import URL, web
+from tests.views.browser.bench import Bench
 
 pytestmark = [pytest.mark.browser, pytest.mark.slow]
 
@@ -23,3 +24,20 @@ def test_the_view_fits_and_responds(stage):
     stage.root.locator("[data-key^='errors/']").first.click()
     stage.wait()
     assert "Why the request failed" in stage.root.inner_text()
+
+
+@pytest.mark.sweep
+def test_an_autoscalers_checks_and_sliders_respond(stage):
+    c = web(cost="20ms", limit="500m", request="500m")
+    c.kubectl("autoscale deployment web --cpu=50% --max=6")
+    c.load.start(URL, 30)
+    c.run(90)
+    for screen in ("phone", "projector", "wide", "cell"):
+        assert stage.show(views.load(c), screen).layout_problems() == []
+    stage.root.locator("[data-key^='check/']").last.click()
+    stage.wait()
+    assert "The autoscaler's calculation" in stage.root.inner_text()
+    bench, size = Bench(stage.show(views.load(c), "bench").root), len(c.trace)
+    assert bench.drag("target", "30").sentence.startswith("Preview: ") and len(c.trace) == size
+    bench.press("Apply")
+    assert "/30%" in c.kubectl("get hpa")

@@ -1,7 +1,7 @@
 """The numbers that the load view shows for a check give the replicas that the controller chose.
 
-The law reads only the text of a clicked check, works it through as a student would, and compares the
-result with the size that the Deployment has in etcd just afterward.
+The law reads only the text of a clicked check, works it through as a student would, and compares
+the result with the size that the Deployment has in etcd just afterward.
 """
 
 import math

@@ -6,7 +6,8 @@ import pytest
 
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.widgets.commands import COMMANDS
-from tests.views.laws.presses import HOSTS, Walk
+from tests.support.tiers import mark_others
+from tests.views.laws.presses import APP, CLUSTERS, HOSTS, QUESTIONS, Walk
 from tests.views.laws.screen import list_offers
 
 pytestmark = [
@@ -34,6 +35,26 @@ def test_the_links_of_the_dns_picture_work_in_the_workbench(tmp_path):
     presses = Walk("experiment", tmp_path).run(["dns"], ["broken"])
     check(presses, 30)
     assert {("link chain",), ("link hops",)} <= {one.labels for one in presses}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("host", "view"),
+    mark_others(
+        [("tab", "traffic"), ("alone", "load"), ("experiment", "traffic")], "sweep", keep=1
+    ),
+)
+def test_the_charts_of_an_autoscaler_work(host, view, tmp_path, monkeypatch):
+    autoscale = (
+        "kubectl set resources deployment front --requests=cpu=5m",
+        "kubectl autoscale deployment front --cpu=50% --max=4",
+        "sleep 50",
+    )
+    monkeypatch.setitem(CLUSTERS, "broken", (*APP, *autoscale))
+    monkeypatch.setitem(QUESTIONS, "traffic", "app-autoscaling/down")
+    presses = Walk(host, tmp_path).run([view], ["broken"])
+    check(presses, 15)
+    assert any("check" in label.lower() for one in presses for label in one.labels)
 
 
 @pytest.mark.slow

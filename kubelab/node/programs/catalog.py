@@ -42,7 +42,11 @@ Mounts of a `hostPath` are not checked, and neither are paths that the simulated
 as `httpd.conf`.
 
 Files larger than 10 MB from `dd`, `truncate` or `fallocate` have a size, which counts toward
-storage limits, but no contents.
+storage limits, but no contents. So do those from `head -c` on an endless input.
+
+`yes` and `cat /dev/urandom` never exit by themselves. They write up to 10 MiB (`yes`) or 32 MiB
+(a device) for `head` or `dd`, 256 KiB for other commands and 2,000 bytes to a log. Then they say
+so, and only keep the CPU busy. A file that they write grows by 1 GiB every 10 seconds.
 """
 
 from __future__ import annotations

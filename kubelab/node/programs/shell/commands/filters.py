@@ -7,6 +7,7 @@ Error messages match those of BusyBox.
 from __future__ import annotations
 
 import re
+from functools import partial
 from itertools import cycle, groupby, zip_longest
 from typing import TYPE_CHECKING, Any
 
@@ -21,13 +22,13 @@ from kubelab.node.programs.shell.commands.inputs import (
     split_lines,
 )
 from kubelab.node.programs.shell.commands.largefiles import (
-    DISK_BYTES,
     MAX_DD_BYTES,
     build_contents,
     parse_size,
+    write_endlessly,
 )
 from kubelab.node.programs.shell.commands.textcommands import unescape
-from kubelab.node.programs.shell.language import control
+from kubelab.node.programs.shell.language import control, endless
 from kubelab.node.programs.shell.language.operands import (
     ENDLESS_DEVICES,
     Status,
@@ -60,25 +61,20 @@ COLUMN = Syntax("t|table s|separator= o|output-separator=")
 NL = Syntax("b|body-numbering= n|number-format= s|number-separator= w|number-width= v= i=")
 
 
-def _fill_volume(script: Script) -> int:
-    """Copy /dev/zero, which ends only when a volume in memory or the memory limit is reached."""
-    kind, path = script.frames[-1].out
-    if kind != "file" or not script.files.is_in_memory(path):
-        raise NotSimulated("endless input", "Use `head -c SIZE /dev/zero`.")
-    script.write(build_contents(DISK_BYTES))
-    return 1
-
-
 def cat(script: Script, args: list[str]) -> Any:
     """Run `cat [-nAE] PATH…`."""
     options = CAT.parse(args)
     status, words, texts = 0, options.operands or ["-"], []
     if (options.values or len(words) > 1) and is_waiting(script, words):
         return control.READ
+    if script.again:
+        # The files before the device have already been written.
+        words = [word for word in words if resolve_path(script, word) in ENDLESS_DEVICES]
     for word in words:
         path = resolve_path(script, word)
-        if path == "/dev/zero":
-            return _fill_volume(script)
+        if path in ENDLESS_DEVICES:
+            generate = partial(endless.read_device, script, path)
+            return write_endlessly(script, generate, endless.MAX_DEVICE_BYTES)
         text = script.take_some() if word in STDIN_NAMES else script.files.text(path)
         if text is None and script.files.is_directory(path):
             script.error("cat: read error: Is a directory")
@@ -180,10 +176,15 @@ def head(script: Script, args: list[str]) -> Any:
     """Run `head [-n [-]N] [-c N] [FILE…]`."""
     options = HEAD.parse(args)
     (sign, count), source = _parse_count(options), " ".join(options.operands)
-    if "c" in options and source in ENDLESS_DEVICES:
+    # More than a file can store is only counted, so the contents of a pipe do not matter.
+    is_counted = not source and count > MAX_DD_BYTES and endless.is_fed_forever(script)
+    if "c" in options and (source in ENDLESS_DEVICES or is_counted):
         if count > MAX_DD_BYTES and script.frames[-1].out.kind not in ("file", "null"):
             raise NotSimulated(f"printing more than {MAX_DD_BYTES:,} bytes", "Write to a file.")
-        script.write(build_contents(count, script.files.text(source) or "\0"))
+        is_stored = count <= MAX_DD_BYTES
+        script.write(
+            endless.read_device(script, source, count) if is_stored else build_contents(count)
+        )
         return 0
     # When stdin is a file, head leaves the remaining lines for the next command.
     leaves_rest = script.reads_file and not (source or options.has("c", "v")) and sign != "-"
@@ -192,12 +193,20 @@ def head(script: Script, args: list[str]) -> Any:
     if sign == "-" or "v" in options or len(options.operands) > 1:
         return control.READ
     printed = script.heard[0] if script.heard else 0
-    while printed < count and (
-        text := script.take_some(1) if "c" in options else script.take_line()
-    ):
-        data = to_bytes(text)[: count - printed]
-        script.write(from_bytes(data) if "c" in options else text)
-        printed += len(data) if "c" in options else 1
+    if "c" in options:
+        data = to_bytes(script.peek_input()[: count - printed])[: count - printed]
+        # A character that the count cuts in two is consumed whole.
+        script.take_some(len(data.decode(errors="replace")))
+        script.write(from_bytes(data))
+        printed += len(data)
+    else:
+        available = script.peek_input()
+        lines = min(available.count("\n"), count - printed)
+        rest = available.split("\n", lines)[-1]
+        # The last line of the input need not end in a newline.
+        is_last = lines < count - printed and not script.expects_input
+        script.write(script.take_some(None if is_last else len(available) - len(rest)))
+        printed += lines
     script.heard[:] = [printed]
     return control.READ if printed < count and script.expects_input else 0
 
@@ -277,7 +286,8 @@ def tr(script: Script, args: list[str]) -> Any:
         raise ValueError(f"extra operand '{options.operands[1]}'")
     if sets[1:] == [""]:
         raise ValueError("when not truncating set1, string2 must be non-empty")
-    text = script.take_complete_lines()
+    # A run to squeeze may go on in the input that has yet to arrive.
+    text = script.take_complete_lines() if "s" in options else script.take_some()
     if "c" in options:
         sets[0] = "".join(sorted(set(text) - set(sets[0])))
     if "d" in options:

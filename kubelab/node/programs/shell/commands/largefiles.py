@@ -9,11 +9,12 @@ Upstream: BusyBox dd, truncate and fallocate.
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api import quantity
 from kubelab.api.command_line import NotSimulated, Options, Syntax
-from kubelab.node.programs.shell.language import control
+from kubelab.node.programs.shell.language import control, endless
 from kubelab.node.programs.shell.language.operands import (
     ENDLESS_DEVICES,
     Status,
@@ -37,6 +38,8 @@ DEFAULT_BYTES = quantity.to_whole_units(DEFAULT_MEMORY)
 KILLED = 137
 # The size of a node's disk, which no file can exceed.
 DISK_BYTES = 100 << 30
+# How fast an endless command fills a disk.
+FILL_BYTES, FILL_SECONDS = 1 << 30, 10
 DD_OPERANDS = ("if", "of", "bs", "count", "skip", "seek", "status")
 # Apart from notrunc, these only affect caching.
 DD_FLAGS = {
@@ -67,6 +70,22 @@ def build_contents(size: int, pattern: str = "\0") -> str:
     return contents
 
 
+def write_endlessly(script: Script, generate: Callable[[int], str], limit: int) -> Any:
+    """Run a command such as `yes`, which ends only when its reader exits or its volume is full."""
+    kind, path = script.frames[-1].out
+    if kind != "file":
+        return endless.write_forever(script, generate, limit)
+    if script.files.is_in_memory(path):
+        script.write(build_contents(DISK_BYTES))
+        return 1
+    if get_file_size(script.files, path) >= DISK_BYTES:
+        script.has_write_error = True
+        return 1
+    script.write(build_contents(FILL_BYTES))
+    control.keep_busy(script, seconds=FILL_SECONDS, is_awaited=False)
+    return control.AGAIN
+
+
 def dd(script: Script, args: list[str]) -> int | type[control.WAIT] | type[control.READ]:
     """Run `dd [if=FILE] [of=FILE] [bs=SIZE] [count=N] [skip=N] [seek=N] [status=none]`."""
     operands = dict(word.partition("=")[::2] for word in Syntax().parse(args).operands)
@@ -91,6 +110,12 @@ def dd(script: Script, args: list[str]) -> int | type[control.WAIT] | type[contr
         contents = build_contents(seek + size, script.files.text(source) or "\0")
     else:
         text = script.files.read(resolve_path(script, source)) if source else script.take_all()
+        if not source and text is None and limit is not None:
+            # It does not wait for the end of its input, which may never come.
+            if len(script.peek_input()) >= skip + limit:
+                text = script.take_some()
+            elif limit > MAX_DD_BYTES and endless.is_fed_forever(script):
+                text = build_contents(skip + limit)
         if text is None and not source:
             return control.READ
         if text is None:

@@ -14,10 +14,11 @@ from decimal import Decimal
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api.command_line import NotSimulated, Syntax
+from kubelab.node.programs.shell.language import endless
 from kubelab.node.programs.shell.language.control import READ
 from kubelab.node.programs.shell.language.lexer import expand_escapes
+from kubelab.node.programs.shell.language.operands import ENDLESS_DEVICES, from_bytes, to_bytes
 from kubelab.node.programs.shell.language.operands import NO_SUCH_FILE as NO_SUCH_FILE
-from kubelab.node.programs.shell.language.operands import from_bytes, to_bytes
 from kubelab.node.programs.shell.language.operands import resolve_path as resolve_path
 from kubelab.node.programs.shell.language.streams import MAX_TEXT_LENGTH, OutOfMemory
 
@@ -193,7 +194,14 @@ def base64_(script: Script, args: list[str]) -> Any:
     """Run `base64 [-d] [-w COLUMNS] [FILE]`."""
     options = BASE64.parse(args)
     name = (options.operands or ["-"])[0]
+    if name in ENDLESS_DEVICES:
+        return script.pipe_device(name, ["base64", *(word for word in args if word != name)])
     content = script.take_all() if name == "-" else script.files.read(resolve_path(script, name))
+    is_partial = name == "-" and "d" not in options and endless.is_fed_forever(script)
+    if is_partial and script.peek_input().isascii():
+        # Three bytes make four characters, so this many fill whole lines.
+        size, unit = len(script.peek_input()), 3 * max(options.get_number("w", 76), 1)
+        content = script.take_some(size - size % unit)
     if content is None:
         if name == "-":
             return READ
@@ -203,7 +211,7 @@ def base64_(script: Script, args: list[str]) -> Any:
         text, width = base64.b64encode(data).decode(), options.get_number("w", 76)
         lines = (f"{text[at : at + width]}\n" for at in range(0, len(text), max(width, 1)))
         script.write("".join(lines) if width > 0 else text)
-        return 0
+        return READ if is_partial else 0
     if "i" in options:
         data = re.sub(rb"[^A-Za-z0-9+/=]", b"", data)
     # Decode as much as is valid. Several padded texts can follow each other.

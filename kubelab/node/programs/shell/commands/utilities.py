@@ -10,7 +10,8 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.api.command_line import Options, Syntax
 from kubelab.node.programs.shell.commands.inputs import is_waiting, read_files, read_lines
-from kubelab.node.programs.shell.language import control
+from kubelab.node.programs.shell.commands.largefiles import write_endlessly
+from kubelab.node.programs.shell.language import control, endless
 from kubelab.node.programs.shell.language.invocation import build_environment
 from kubelab.node.programs.shell.language.operands import (
     ENDLESS_DEVICES,
@@ -40,9 +41,6 @@ WRAPPERS = {
 }
 # The limits of `ulimit` that have a value. They are reported but not enforced.
 LIMITS = {"n": "1048576", "s": "8192"}
-# How much `yes` writes to a pipe.
-MAX_YES_LENGTH = 1 << 17
-BROKEN_PIPE = 141
 
 
 def _canonicalize(script: Script, word: str, options: Options) -> str:
@@ -83,12 +81,9 @@ def realpath(script: Script, args: list[str]) -> Status:
 
 
 def yes(script: Script, args: list[str]) -> Any:
-    """Run `yes [WORD]`, which stops by itself unless its output is discarded."""
+    """Run `yes [WORD]`."""
     line = " ".join(Syntax().parse(args).operands or ["y"]) + "\n"
-    if script.frames[-1].out.kind == "null":
-        return control.keep_busy(script)
-    script.write(line * (MAX_YES_LENGTH // len(line) + 1 if script.is_captured else 1000))
-    return BROKEN_PIPE if script.is_captured else 0
+    return write_endlessly(script, lambda size: line * -(-size // len(line)), endless.MAX_YES_BYTES)
 
 
 def _print_checksums(script: Script, args: list[str], kind: str) -> Any:

@@ -24,6 +24,8 @@ class AGAIN:
     """Returned by a command that has sent a request and must be called again with the response."""
 
 
+# The exit status of a command that SIGPIPE has killed.
+BROKEN_PIPE = 141
 FOREVER_SECONDS = 100 * 365 * 86400.0
 SIGNAL_NAMES = {"0": "0", **{str(number): name[3:] for name, number in SIGNAL_NUMBERS.items()}}
 

@@ -9,7 +9,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from kubelab.node.programs.shell.language import process_tree
+from kubelab.node.programs.shell.language import endless, process_tree
+from kubelab.node.programs.shell.language.control import BROKEN_PIPE
 from kubelab.node.programs.shell.language.instructions import Code
 from kubelab.node.programs.shell.language.streams import OutputRoute
 
@@ -17,8 +18,8 @@ if TYPE_CHECKING:
     from kubelab.node.programs.shell.language.script import Script
     from kubelab.node.runtime.process import Process
 
-# The exit statuses for a command killed by SIGPIPE and for an unknown PID.
-BROKEN_PIPE, UNKNOWN = 141, 127
+# The exit status for an unknown PID.
+UNKNOWN = 127
 # The maximum nesting depth of jobs that start other jobs.
 MAX_JOB_DEPTH = 50
 # The most jobs in a container, which is Linux's default number of PIDs, and the most busy ones.
@@ -144,6 +145,8 @@ def stop_pipeline_stage(process: Process, key: str) -> None:
     """Stop a pipeline stage whose reader has exited, and the stages before it."""
     job = process.jobs.get(key)
     if job is not None:
+        if job.parent is not None and _depends_on_source(job):
+            job.parent.ended[key] = BROKEN_PIPE
         _remove_job(job)
         process.stop_timer(key)
         for other in list(job.feeds.values()):
@@ -154,10 +157,20 @@ def stop_pipeline_stage(process: Process, key: str) -> None:
 def close_pipe(process: Process, key: str) -> None:
     """Tell a stage that its reader has exited."""
     job = process.jobs.get(key)
-    if job is not None and job.outlives_reader:
+    if job is not None and job.outlives_reader and not _depends_on_source(job):
         job.has_lost_reader = True
     else:
         stop_pipeline_stage(process, key)
+
+
+def supply_input(script: Script) -> None:
+    """Let an endless source write more, if a script is waiting for that."""
+    if source := endless.supply(script):
+        propagate_progress(script.process, source.key)
+
+
+def _depends_on_source(job: Script) -> bool:
+    return endless.is_source(job) or bool(job.reading and endless.list_feeders(job))
 
 
 def list_writers(script: Script, route: OutputRoute) -> tuple[str, ...]:

@@ -15,7 +15,7 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from kubelab.api.regexp.backtracking import MatchLimitError
-from kubelab.node.programs.shell.language import control, jobs, process_tree
+from kubelab.node.programs.shell.language import control, endless, jobs, process_tree
 from kubelab.node.programs.shell.language.arithmetic import InvalidArithmetic
 from kubelab.node.programs.shell.language.instructions import (
     BUILTINS,
@@ -27,6 +27,7 @@ from kubelab.node.programs.shell.language.instructions import (
 )
 from kubelab.node.programs.shell.language.invocation import build_environment
 from kubelab.node.programs.shell.language.lexer import ShellSyntaxError, UnsupportedSyntax, Word
+from kubelab.node.programs.shell.language.operands import ENDLESS_DEVICES
 from kubelab.node.programs.shell.language.parser import Assignment, compile_script
 from kubelab.node.programs.shell.language.process_tree import ShellProcess
 from kubelab.node.programs.shell.language.steps import InstructionsMixin
@@ -255,6 +256,7 @@ class Script(InstructionsMixin, ABC):
             process.run_depth -= 1
         if self.waiting and not (self.done or process.exited or self.server):
             process_tree.register_waiting(self)
+            jobs.supply_input(self)
 
     def _run_instructions(self, limit: int) -> None:
         process, count = self.process, 0
@@ -262,7 +264,7 @@ class Script(InstructionsMixin, ABC):
             if self.fatal_signals:
                 self._execute(process_tree.end_process, self, *self.fatal_signals.pop(0))
             elif self.has_broken_pipe and self.server is None:
-                self.finish(jobs.BROKEN_PIPE)
+                self.finish(control.BROKEN_PIPE)
             elif self.waiting:
                 return
             elif process.steps_left <= 0 and self._must_yield(count, limit):
@@ -662,6 +664,7 @@ class Script(InstructionsMixin, ABC):
         """Whether the current command would run until it is interrupted."""
         return self.deadline is None and bool(
             self.followed
+            or (endless.is_source(self) and not self.again)
             or (self.waiting and not self.paused and is_endless_command(self.foreground))
             or (self.endless and not any(step[0] == "unwind" for step in self.code))
         )
@@ -681,6 +684,7 @@ class Script(InstructionsMixin, ABC):
         values = self._expand_assignments(assigned) if assigned else {}
         if "xtrace" in self.options and argv:
             self.trace(values, argv)
+        device, redirects = self._take_device(argv, redirects)
         if redirects and not self._redirect(redirects):
             self.status = 1
             return
@@ -693,13 +697,33 @@ class Script(InstructionsMixin, ABC):
             return
         self.variables["_"] = argv[-1]
         self.set_temporary_variables(values)
-        if not (self.aliases and self._expand_alias(words[0], argv)):
+        if device:
+            self.pipe_device(device, argv)
+        elif not (self.aliases and self._expand_alias(words[0], argv)):
             self.foreground = tuple(argv)
             if argv[0] not in BUILTINS and argv[0] not in self.functions:
                 self.current.is_replaced |= process_tree.is_final_command(
                     self, self.at, has_redirections=bool(redirects)
                 )
             self.call(argv)
+
+    def _take_device(
+        self, argv: list[str], redirects: tuple[tuple[str, Word], ...]
+    ) -> tuple[str, tuple[tuple[str, Word], ...]]:
+        """Separate a filter's `< /dev/urandom` from its other redirections."""
+        for at, (kind, word) in enumerate(redirects):
+            if kind == "<" and argv and argv[0] in endless.READS_DEVICES:
+                if (path := get_literal_words([word])[0]) in ENDLESS_DEVICES:
+                    return path, redirects[:at] + redirects[at + 1 :]
+        return "", redirects
+
+    def pipe_device(self, path: str, argv: Sequence[str]) -> int:
+        """Run a command next that reads an endless device through a pipe."""
+        self.splice_text(f"command cat {path} | {shlex.join(argv)}", "shell")
+        # The user has not written that pipe.
+        for option in ("pipefail", "xtrace"):
+            self.options.pop(option, None)
+        return self.status
 
     def _expand_assignments(self, assigned: tuple[Assignment, ...]) -> dict[str, str]:
         """Expand the assignments before a command, each of which sees the earlier ones."""

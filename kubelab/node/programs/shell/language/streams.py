@@ -321,6 +321,11 @@ class Streams:
             holder, place = holder.stdin_owner, holder.stdin_place
         return holder, place
 
+    def get_feed(self) -> str:
+        """Return the key of the pipeline stage that writes to the current input, if any."""
+        holder, place = self._find_stdin()
+        return holder.feeds.get(place, "")
+
     @property
     def expects_input(self) -> bool:
         """Whether more input may arrive for the current command."""

@@ -8,9 +8,9 @@ from kubelab.sim.templates import tell as from_table
 
 GENERATOR: Table = {
     "begin": {
-        "varies": "You send a varying load to {url:…}, starting at {rate} requests per second.",
-        "changed": "You change the load to {rate} requests per second to {url:…}.",
-        "": "You start sending {rate} requests per second to {url:…}.",
+        "varies": "You send a varying load to {url:…}, starting at {rate} per second.",
+        "changed": "You change the load to {rate} per second to {url:…}.",
+        "": "You start sending {rate} per second to {url:…}.",
     },
     "end": {"names": "You stop the {names:load|loads} {names}.", "": "You stop the load."},
     "benchmark": {
@@ -51,6 +51,7 @@ def tell(event: Event) -> str:
     """Describe an event that the load generator handled."""
     detail = event.detail
     rate, median = f"{detail.get('rps', 0):g}", f"{detail.get('p50', 0) * 1000:.1f}"
+    rate += " request" if rate == "1" else " requests"
     name = detail.get("load")
     title = "load" if name == "default" else f"load {name}"
     loads = list(detail.get("loads", ()))

@@ -220,21 +220,25 @@ def iter_faults(
         text = f"the API server cannot serve {key}, because {reason}"
         yield Fault(Subject("Key", key), Reason.DAMAGED, text, "Correct or delete it with etcdctl.")
     yield from _list_impairments(cluster, event)
-    if "runtime/control-plane" in cluster.world.components:
-        if index_of(cluster, "fault topics", _get_fault_topic).find_last("expire", event):
-            for node, name in inspect_at(cluster, event, _list_expired_certificates):
-                text = f"the {name} certificate on {node} has expired"
-                yield Fault(
-                    Subject("Node", node), Reason.EXPIRED, text, values={"certificate": name}
-                )
+    for node, name in list_expired_certificates(cluster, event):
+        text = f"the {name} certificate on {node} has expired"
+        yield Fault(Subject("Node", node), Reason.EXPIRED, text, values={"certificate": name})
     # The pods that stale caches keep running are part of that fault.
     for key, node in () if stale else outages.list_unlisted_pods(pods):
         text = f"pod {key.partition('/')[2]} runs on {node}, but the API does not list it there"
         yield Fault(Subject("Node", node), Reason.UNLISTED, text)
 
 
-def _list_expired_certificates(world: World) -> list[tuple[str, str]]:
-    """Return the node and the name of each expired certificate."""
+def list_expired_certificates(cluster: ClusterLike, event: int) -> list[tuple[str, str]]:
+    """Return the node and the name of each certificate that has expired by an event."""
+    if "runtime/control-plane" not in cluster.world.components:
+        return []
+    if not index_of(cluster, "fault topics", _get_fault_topic).find_last("expire", event):
+        return []
+    return list(inspect_at(cluster, event, _read_expired_certificates))
+
+
+def _read_expired_certificates(world: World) -> list[tuple[str, str]]:
     # Imported lazily, because only kubeadm clusters need it.
     from kubelab.node.kubeadm import expiry
 

@@ -19,6 +19,7 @@ from kubelab.explain.records.stale_caches import (
     find_restore,
     list_stale_objects,
 )
+from kubelab.explain.records.static_pods import NodeManifests, read_static_pods
 from kubelab.node.runtime.cri.api import RUNNING
 from kubelab.node.runtime.host_shell import HOST
 from kubelab.sim.interface.plurals import get_natural_sort_key
@@ -85,9 +86,16 @@ def _list_running_pods(world: World) -> dict[str, set[str]]:
     }
 
 
-def _copy_memory(world: World) -> tuple[dict[str, set[str]], list[Cache]]:
+Nodes = tuple[dict[str, set[str]], dict[str, NodeManifests]]
+
+
+def _read_nodes(world: World) -> Nodes:
     """Read both at once, because a past event has to be replayed for each reader."""
-    return _list_running_pods(world), copy_caches(world)
+    return _list_running_pods(world), read_static_pods(world)
+
+
+def _copy_memory(world: World) -> tuple[Nodes, list[Cache]]:
+    return _read_nodes(world), copy_caches(world)
 
 
 def _get_topic(event: Event) -> str:
@@ -163,16 +171,25 @@ class Outages:
         return find_restore(self.cluster, self.event)
 
     @cached_property
-    def _memory(self) -> tuple[dict[str, set[str]], list[Cache]]:
-        running, caches = inspect_at(self.cluster, self.event, _copy_memory)
-        return running, caches
+    def _memory(self) -> tuple[Nodes, list[Cache]]:
+        nodes, caches = inspect_at(self.cluster, self.event, _copy_memory)
+        return nodes, caches
 
     @cached_property
-    def _running(self) -> dict[str, set[str]]:
+    def _nodes(self) -> Nodes:
         if self.restore:
             return self._memory[0]
-        running: dict[str, set[str]] = inspect_at(self.cluster, self.event, _list_running_pods)
-        return running
+        nodes: Nodes = inspect_at(self.cluster, self.event, _read_nodes)
+        return nodes
+
+    @property
+    def _running(self) -> dict[str, set[str]]:
+        return self._nodes[0]
+
+    @property
+    def manifests(self) -> dict[str, NodeManifests]:
+        """The static pods of each node, whatever the API says about them."""
+        return self._nodes[1]
 
     @cached_property
     def stale_objects(self) -> list[StaleObject]:

@@ -144,7 +144,11 @@ def _is_at_ending(view: View) -> bool:
 
 
 def _capture(view: View) -> Frame:
-    state = view.state()
+    was_large, view.has_large_text = view.has_large_text, True
+    try:
+        state = view.state()
+    finally:
+        view.has_large_text = was_large
     head = state["head"]
     chapters, index = moves.locate(view) if view.by == BY_CHAPTER else ([], 0)
     evidence = (head.get("experiment") or {}).get("evidence", ())

@@ -63,7 +63,7 @@ COMMAND = re.compile(
     r"""(?P<quote>"{3}|["'])(?P<argument>.+?)(?P=quote)"""
 )
 # Without this line, the output would seem to come from the commands.
-PRINTED_NOTE = "# and Python that prints what it finds"
+PRINTED_NOTE = "# Some of the output comes from Python code that is not shown."
 PROGRAMS = {"apply": "kubectl apply -f"}
 # Code that defines a file, a class or a manifest, which later slides are likely to discuss.
 DEFINITION = re.compile(r"^(?:%%writefile |class |cat .*<<)|\bapiVersion\b", re.M)

@@ -42,6 +42,7 @@ from kubelab.views.architecture_view.facts.pod_marks import (
 from kubelab.views.architecture_view.facts.pod_rows import CONTROL_PLANE, describe_pods
 from kubelab.views.architecture_view.facts.request_path import find_path
 from kubelab.views.architecture_view.facts.requests import add_requests, describe_allocation
+from kubelab.views.architecture_view.facts.static_pods import add_static_pods, list_expired_servers
 from kubelab.views.architecture_view.facts.story_state import (
     StoryState,
     find_ending,
@@ -296,6 +297,8 @@ def _read_state(
         if row["detailed"]:
             row["gone"] = [one for one in gone if one["node"] == row["name"]]
             row |= describe_allocation(node, pods, colors)
+    add_static_pods(node_rows, story, pods, outages)
+    expired = list_expired_servers(story)
     if options.get("requests"):
         add_requests(node_rows, nodes, pods, stopped)
     for row in node_rows:
@@ -329,6 +332,7 @@ def _read_state(
         "tray": tray,
         "nodes": node_rows,
         **({"node_groups": groups} if groups else {}),
+        **({"expired": expired} if expired else {}),
         "disks": disks,
         "arithmetic": arithmetic,
         "services": services,

@@ -26,8 +26,11 @@ PATH_LANE = 12
 CARD_WIDTHS = {"you": 72, "controller-manager": 244, "scheduler": 214, "add-ons": 160}
 # The cluster autoscaler's name needs more room than other add-ons, and an HPA's formula keeps its.
 NODE_GROUP_CARD_WIDTHS = {"you": 64, "controller-manager": 250, "scheduler": 184, "add-ons": 202}
+LARGE_FORMULA_CARD_WIDTHS = {"you": 42, "controller-manager": 236, "scheduler": 104, "add-ons": 144}
 COLUMN_WIDTH, COLUMN_SHARE, SHORT_COLUMN_HEIGHT = 224, 0.25, 100
 MIN_NODE_WIDTH = 120
+# What a node needs beyond that to list its static pods.
+STATIC_PODS_EXTRA = 70
 # What a node needs around its name, including its power switch.
 NAME_MARGINS = 56
 # On a phone, the nodes form rows, and the lower links to the API server run down the right side.
@@ -100,6 +103,8 @@ class Layout:
         has_fleet: Whether all nodes are also drawn as tiles.
         has_network: Whether there are Services or clients to draw.
         has_node_groups: Whether the cluster autoscaler is among the add-ons.
+        has_large_formula: Whether the other cards give way to an HPA's formula in large type.
+        wide: The nodes that list their static pods.
         has_shelf: Whether there are disks that belong to no node.
         zones: The zone of each of `nodes`, if they are grouped by zone.
         has_zonal_disks: Whether these zones have disks.
@@ -115,6 +120,8 @@ class Layout:
         has_fleet: bool,
         has_network: bool,
         has_node_groups: bool = False,
+        has_large_formula: bool = False,
+        wide: Sequence[str] = (),
         has_shelf: bool = False,
         zones: Sequence[str] = (),
         has_zonal_disks: bool = False,
@@ -126,6 +133,7 @@ class Layout:
         left = width if self.stacked else width - column - LANE
         self.bar = Box(0, CARD_HEIGHT + LANE, left, BAR_HEIGHT)
         widths = NODE_GROUP_CARD_WIDTHS if has_node_groups else CARD_WIDTHS
+        widths = LARGE_FORMULA_CARD_WIDTHS if has_large_formula else widths
         top_row = split_row(Box(0, 0, left, CARD_HEIGHT), [widths[one] for one in cards])
         self.cards = dict(zip(cards, top_row, strict=True))
         top = self.bar.bottom + LANE
@@ -151,6 +159,14 @@ class Layout:
             ) * len(nodes):
                 # A long name gets its room from the other nodes.
                 weights = needs
+            if wide and not has_fleet:
+                # The static pods get what the other nodes can spare.
+                spare = (room - GAP * (len(nodes) - 1) - sum(needs)) / len(wide)
+                extra = min(spare, STATIC_PODS_EXTRA)
+                if extra > 0:
+                    weights = [
+                        w + extra * (one in wide) for one, w in zip(nodes, needs, strict=True)
+                    ]
             boxes = split_row(Box(0, top, room, HEIGHT - top - below), weights)
             self.column = Box(
                 width - column, 0, column, SHORT_COLUMN_HEIGHT if is_crowded else HEIGHT

@@ -29,6 +29,7 @@ class Nesting:
         "end_preview",
         "follow_terminal",
         "get_content",
+        "has_large_text",
         "inner",
         "innermost",
         "is_preview",
@@ -47,6 +48,7 @@ class Nesting:
         "task_pane",
     )
 
+    has_large_text = False
     live: Any = None
     task_pane: TaskPane | None = None
     inner: View | None = None
@@ -81,13 +83,14 @@ class Nesting:
         self.inner = view
         if view is not None:
             view.outer, view.projector = this, this.projector
-            view.resize(this.width)
+            view.resize(this.width, has_large_text=this.has_large_text)
         self.innermost.refresh()
 
-    def resize(self, width: float) -> None:
-        self.width = width
+    def resize(self, width: float, *, has_large_text: bool = False) -> None:
+        """Draw for a page of some width. With `has_large_text`, a class reads it from afar."""
+        self.width, self.has_large_text = width, has_large_text
         if self.inner is not None:
-            self.inner.resize(width)
+            self.inner.resize(width, has_large_text=has_large_text)
 
     def end_preview(self) -> None:
         if self.inner is not None and self.inner.is_preview:

@@ -215,7 +215,7 @@ class Workbench(View):
             shown = self._stand_in = Workbench(cluster, KIND, {}, by=self.by, play=plays)
             shown._host, shown.steps_by_chapter = self._host, self.steps_by_chapter
         shown.projector, shown.has_acted, shown.alert = previous.projector, True, ""
-        shown.resize(previous.width)
+        shown.resize(previous.width, has_large_text=previous.has_large_text)
         shown._switch_to(previous.home)
 
     def _announce_context(self) -> None:

@@ -178,7 +178,10 @@ def test_python_is_shown_as_its_commands_unless_the_cell_is_tagged():
     )
     listings = re.findall(r"(?s)<pre.*?>(.*?)</pre>", outline_code((source, {"text": "12"})))
     commands = "stop etcd-1\nkubectl apply -f web.yaml\nkubectl get pods\nkubectl get nodes"
-    assert listings == [f"{commands}\n# and Python that prints what it finds", "12"]
+    assert listings == [
+        f"{commands}\n# Some of the output comes from Python code that is not shown.",
+        "12",
+    ]
     assert "len(c.trace)" in outline_code((source,), tags={"show-code"})
 
 

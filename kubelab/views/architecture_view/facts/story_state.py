@@ -95,6 +95,7 @@ class StoryState:
 
     Attributes:
         origin: The last event before the story.
+        whole: All of the story's milestones, including those beyond the cut.
         mentioned: The event in which the story first mentions each subject.
         written: The user's last write to each object.
     """
@@ -107,8 +108,8 @@ class StoryState:
         self.has_begun, self._story = story is not None, story
         self.origin = story.start - 1 if story else cut.end
         self._originals = _ORIGINALS.setdefault(story, {}) if story else {}
-        told = (one for wave in story.waves for one in wave.milestones) if story else ()
-        self.milestones = [one for one in told if cut.includes(one.event)]
+        self.whole = [one for wave in story.waves for one in wave.milestones] if story else []
+        self.milestones = [one for one in self.whole if cut.includes(one.event)]
         self.mentioned: dict[Subject, int] = {}
         self.written: dict[Subject, Milestone] = {}
         for one in self.milestones:

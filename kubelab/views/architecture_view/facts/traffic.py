@@ -338,6 +338,8 @@ def _describe_request(event: Event, outlook: Outlook | None) -> Clients:
     facts: list[Fact] = []
     if event.verb == "begin":
         title, note, failed, host = "Clients", "no reply yet", False, get_host(event)
+        # A load that only changes its rate has had replies before.
+        note = "rate changed" if detail.get("changed") else note
     elif outlook and outlook.reach:
         title, fails_lookup = _add_node("Clients", outlook.node), outlook.fails_lookup
         note = "cannot resolve" if fails_lookup else OUTLOOK_NOTES[outlook.reach]
@@ -346,7 +348,7 @@ def _describe_request(event: Event, outlook: Outlook | None) -> Clients:
         title = _add_node("Clients", outlook.node if outlook else detail.get("client_node", ""))
         failed = bool(detail["errors"])
         facts = [cite(event, "requests"), cite(event, "errors")]
-        note = OUTLOOK_NOTES[Reach.ALL] if detail["requests"] else "no reply yet"
+        note = OUTLOOK_NOTES[Reach.ALL] if detail["requests"] else "no new reply"
         note = f"{detail['errors']} of {detail['requests']} fail" if failed else note
     else:
         title, failed = str(detail.get("pod") or "Client").rpartition("/")[2], _has_failed(event)

@@ -11,16 +11,18 @@ from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import Box, Layout
 from kubelab.views.architecture_view.picture import column, pods
 from kubelab.views.architecture_view.picture.pieces import (
+    EXPIRED,
     add_component,
     choose_wording,
     draw_outline,
     get_state,
+    has_large_formula,
     is_lit,
 )
 from kubelab.views.core.drawing import diagram
 from kubelab.views.core.drawing.diagram import draw_card, draw_label, draw_verdict, get_deep_shade
 from kubelab.views.core.drawing.evidence import Fact, compute, constant
-from kubelab.views.core.drawing.fonts import measure_text, shorten_name
+from kubelab.views.core.drawing.fonts import measure_text, shorten_name, wrap_text
 from kubelab.views.core.drawing.marks import REFUSED, draw_badge, measure_badge
 from kubelab.views.core.drawing.palette import get_actor
 from kubelab.views.core.drawing.picture import GROUND, Picture, draw_rect, draw_text
@@ -37,6 +39,9 @@ STAGES = ("authentication", "authorization", "admission", "validation", "watch c
 QUIET_ADD_ONS = ("kubeadm", "metrics-server")
 REPLICA_SIZE = 20
 BAR_TITLE_WIDTH = 100
+# A projector or a slide enlarges the picture by at least 1.3 at 1280 x 720, which makes this 22 px.
+LARGE_FORMULA_SIZE = 17
+FORMULA_PITCH = 20
 
 
 def list_cards(data: Frame) -> list[str]:
@@ -57,7 +62,12 @@ def draw_control_plane(picture: Picture, layout: Layout, data: Frame) -> None:
     you, also = layout.cards["you"], ("you/etcd", "faults")
     is_active = is_lit(data, ("you", *also))
     body = diagram.draw_component(
-        you.w, you.h, "You", "you", lines=["kubectl"] if you.w > 56 else [], active=is_active
+        you.w,
+        you.h,
+        "You",
+        "you",
+        lines=["kubectl"] if you.w > 56 and not has_large_formula(data) else [],
+        active=is_active,
     )
     add_component(picture, data, you, "you", body, also=also)
     _draw_controller_manager(picture, layout.cards["controller-manager"], data)
@@ -78,7 +88,7 @@ def _find_trouble(data: Frame, role: str) -> str:
     if not names:
         return ""
     if "running" not in states:
-        return min(states, key=("idle without its Lease", "stopped", "not started").index)
+        return min(states, key=(EXPIRED, "idle without its Lease", "stopped", "not started").index)
     running = [name for name in names if get_state(data, name) == "running"]
     if all(name in data["no_quorum"] for name in running):
         return "no quorum"
@@ -92,6 +102,7 @@ def _add_card(
     role: str,
     *,
     title: str = "",
+    has_title: bool = True,
     note: str = "",
     extra: str = "",
     facts: Sequence[Fact] = (),
@@ -123,7 +134,7 @@ def _add_card(
             body += draw_label(
                 end, 16.5, trouble or note, room, size=12, fill=note_ink, anchor="end"
             )
-    else:
+    elif has_title:
         if measure_text(title, 12, True) > box.w - 20 - chips:
             title = title.removesuffix(" controller").replace(
                 TITLES["controller-manager"], "Controllers"
@@ -153,7 +164,7 @@ def _add_replica(picture: Picture, box: Box, data: Frame, replica: Frame, number
     state, middle = get_state(data, name), box.w / 2
     leads = replica["leader"] is not None and state != "stopped"
     state = "cut off" if state == "running" and name in data["isolated"] else state
-    is_out = state in ("stopped", "cut off")
+    is_out = state in ("stopped", "cut off", EXPIRED)
     edge = "deep-alarm" if is_out else tone if leads or is_lit(data, [name]) else "edge"
     body = draw_rect(
         0,
@@ -206,17 +217,34 @@ def _draw_controller_manager(picture: Picture, box: Box, data: Frame) -> None:
     ):
         note = ""
     if data["workload"] and not note and not _find_trouble(data, role):
-        _add_card(picture, box, data, role, title=title)
-        _add_workload(
-            picture, Box(box.x + 8, box.y + 24, box.w - 16, 18), data, is_acting=is_acting
-        )
+        row = Box(box.x + 8, box.y + 24, box.w - 16, 18)
+        lines = _fit_formula(data, row.w - 4) if not is_acting or data["is_autoscaling"] else []
+        _add_card(picture, box, data, role, title=title, has_title=len(lines) < 2)
+        _add_workload(picture, row, data, lines, is_acting=is_acting)
         return
     idle = f"{count['value']} workloads are ready" if count["value"] else "no workload yet"
     _add_card(picture, box, data, role, title=title, note=note or idle, facts=[count])
 
 
-def _add_workload(picture: Picture, row: Box, data: Frame, *, is_acting: bool) -> None:
-    """Add the line that compares a workload's pods with those that it wants."""
+def _get_formula_size(data: Frame) -> float:
+    return LARGE_FORMULA_SIZE if has_large_formula(data) else 13
+
+
+def _fit_formula(data: Frame, room: float) -> list[str]:
+    """Return an HPA's formula in one line or, in place of the card's title, in two."""
+    wordings, size = data["arithmetic"].get(data["workload"]["name"], []), _get_formula_size(data)
+    single = [[one] for one in wordings if measure_text(one, size) <= room]
+    # The last wording has no spaces or units, which is too hard to read from afar.
+    if single[has_large_formula(data) :] or len(_list_replicas(data, "controller-manager")) > 1:
+        return next(iter(single), [])
+    double = [lines for one in wordings if len(lines := wrap_text(one, room, size)) == 2]
+    return next(iter([*double, *single]), [])
+
+
+def _add_workload(
+    picture: Picture, row: Box, data: Frame, formula: list[str], *, is_acting: bool
+) -> None:
+    """Add an HPA's formula, or else the line that compares a workload's pods with those wanted."""
     workload, earlier = data["workload"], data.get("before", {}).get("workload")
     text, facts = workload["text"], workload["facts"]
     if earlier and earlier["name"] == workload["name"] and earlier["has"] and workload["has"]:
@@ -226,26 +254,28 @@ def _add_workload(picture: Picture, row: Box, data: Frame, *, is_acting: bool) -
     name = workload["name"].partition("/")[2]
     short = shorten_name(name, max(row.w - measure_text(text, 13) - 17, 30), 13)
     words = choose_wording([f"{short}: {text}", text, text.rpartition(", ")[2]], row.w - 8, 13)
-    label, arithmetic = (
-        f"{workload['kind']} {name}: {text}",
-        data["arithmetic"].get(workload["name"]),
-    )
+    label, lines = f"{workload['kind']} {name}: {text}", formula or [words]
+    size, ink = 13.0, "ink" if is_acting else "muted"
+    arithmetic = data["arithmetic"].get(workload["name"])
     if arithmetic and (not is_acting or data["is_autoscaling"]):
         facts = [*facts, *map(constant, arithmetic)]
-        words = choose_wording([*arithmetic, words], row.w - 4, 13)
         label = f"{workload['kind']} {name}, {arithmetic[0]}"
-    w, dots = measure_text(words, 13) + 8, workload["dots"]
-    body = f'<rect width="{w:.0f}" height="18" fill="transparent"/>'
-    body += draw_text(4, 13, words, fill="ink" if is_acting else "muted")
+    if formula and has_large_formula(data):
+        size, ink = LARGE_FORMULA_SIZE, "ink"
+    w, above = max(measure_text(one, size) for one in lines) + 8, FORMULA_PITCH * (len(lines) - 1)
+    body = f'<rect width="{w:.0f}" height="{row.h + above:.0f}" fill="transparent"/>'
+    for at, line in enumerate(lines):
+        body += draw_text(4, 6.5 + size / 2 + at * FORMULA_PITCH, line, size=size, fill=ink)
+    dots = [] if above else workload["dots"]
     for at, style in enumerate(dots if w + 15 * len(dots) <= row.w else ()):
         x = row.w - 15 * (len(dots) - at - 0.5)
         body += diagram.draw_heptagon(x, 9, r=6.5, tone=workload["tone"], style=style)
     picture.put(
         "workload",
         row.x,
-        row.y,
+        row.y - above,
         w,
-        row.h,
+        row.h + above,
         body,
         kind=workload["kind"],
         name=workload["name"],
@@ -257,7 +287,8 @@ def _add_workload(picture: Picture, row: Box, data: Frame, *, is_acting: bool) -
 
 def _draw_scheduler(picture: Picture, box: Box, data: Frame) -> None:
     count, waiting = data["unscheduled"], data["tray"]
-    note = _describe_replicas(data, "scheduler") or "no pod is waiting"
+    idle = "" if has_large_formula(data) else "no pod is waiting"
+    note = _describe_replicas(data, "scheduler") or idle
     if waiting:
         note = f"{count['value']} waiting" if count["value"] else "0 in its queue"
     rejected = [pod["rejection"] for pod in waiting if pod["rejection"]]

@@ -15,6 +15,7 @@ from kubelab.views.architecture_view.picture import control_plane, network, path
 from kubelab.views.architecture_view.picture.disks import draw_disks
 from kubelab.views.architecture_view.picture.fleet import draw_fleet
 from kubelab.views.architecture_view.picture.nodes import draw_nodes
+from kubelab.views.architecture_view.picture.pieces import has_large_formula
 from kubelab.views.architecture_view.picture.pods import ROW, Ports
 from kubelab.views.architecture_view.picture.zones import (
     draw_zonal_disks,
@@ -61,6 +62,8 @@ def build_layout(data: Frame, width: float) -> Layout:
         tuple(control_plane.list_cards(data)),
         tuple(names),
         has_node_groups={"name": AUTOSCALER} in data["components"]["add-ons"],
+        has_large_formula=has_large_formula(data),
+        wide=tuple(node["name"] for node in data["nodes"] if "static" in node),
         has_shelf=bool(list_shelved_disks(data)),
         zones=tuple(zones.get(name, "") for name in names) if has_zone_panels(data) else (),
         has_zonal_disks=bool(list_zonal_disks(data)),

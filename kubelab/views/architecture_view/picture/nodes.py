@@ -16,7 +16,12 @@ from kubelab.views.architecture_view.picture.pieces import (
     draw_outline,
     get_acts,
     get_state,
+    has_large_formula,
     is_lit,
+)
+from kubelab.views.architecture_view.picture.static_pods import (
+    draw_static_pods,
+    measure_static_pods,
 )
 from kubelab.views.architecture_view.picture.zones import has_zone_panels
 from kubelab.views.core.drawing.diagram import draw_card, draw_label, draw_meter, get_deep_shade
@@ -160,7 +165,13 @@ def _draw_contents(
 ) -> pods.Ports:
     """Draw a node's pods above its disks, which also use the footer if they need it."""
     system = [pod for pod in node["pods"] if pods.is_system_pod(pod)]
-    disks = list_disks_on(data, node["name"])
+    disks, static = list_disks_on(data, node["name"]), node.get("static", [])
+    # The user's own pods and disks keep their room.
+    needed = pods.LARGE_HEIGHT if disks else pods.ROW * bool(list_own_pods(node))
+    if h := measure_static_pods(static, area.h - needed):
+        draw_static_pods(picture, Box(area.x, area.y, area.w, h), data, static)
+        area = Box(area.x, area.y + h, area.w, area.h - h)
+        system = [pod for pod in system if all(pod["name"] != one["name"] for one in static)]
     if disks:
         w, bottom = area.w - 2, area.bottom - 2
         is_tight = area.h - measure_disks(disks, w, area.h) < pods.LARGE_HEIGHT
@@ -277,6 +288,7 @@ def _draw_parts(picture: Picture, data: Frame, name: str, parts: list[tuple[str,
             )
         if state == "not started":
             body, tone = draw_outline(box.w, box.h, 5), ""
-        ink = get_deep_shade(tone or "muted")
-        body += draw_text(box.w / 2, box.h / 2 + 4, title, size=12, fill=ink, anchor="middle")
+        if tone or state != "running" or not has_large_formula(data):
+            ink = get_deep_shade(tone or "muted")
+            body += draw_text(box.w / 2, box.h / 2 + 4, title, size=12, fill=ink, anchor="middle")
         add_component(picture, data, box, one, body)

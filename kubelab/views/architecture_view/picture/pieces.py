@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
+from kubelab.explain.apps.autoscalers import AUTOSCALER
 from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import Box
 from kubelab.views.core.drawing.evidence import Fact
@@ -11,10 +12,17 @@ from kubelab.views.core.drawing.fonts import clip_text, measure_text
 from kubelab.views.core.drawing.palette import get_actor
 from kubelab.views.core.drawing.picture import THINGS, Picture, draw_rect
 
+EXPIRED = "certificate expired"
+
 
 def is_lit(data: Frame, names: Iterable[str]) -> bool:
     """Check whether any of some components or pods takes part in the step."""
     return any(name in data["involved"] and name not in data["stopped"] for name in names)
+
+
+def has_large_formula(data: Frame) -> bool:
+    """Check for a projected map with an HPA, on which idle labels give way to its formula."""
+    return "has_large_text" in data and any(kind == AUTOSCALER for kind, *_ in data["card_names"])
 
 
 def get_acts(data: Frame, names: Sequence[str]) -> Fact | None:
@@ -28,6 +36,8 @@ def get_state(data: Frame, name: str) -> str:
         return "not started"
     if name in data["stopped"]:
         return "stopped"
+    if name in data.get("expired", ()):
+        return EXPIRED
     if name in data.get("leaderless", ()):
         return "idle without its Lease"
     return "running"

@@ -178,7 +178,7 @@ def _name_large_pod(pod: Frame, room: float, lines: int, *, has_status: bool) ->
     return label, "" if label.endswith(suffix) else suffix
 
 
-def _add_pod(
+def add_pod(
     picture: Picture,
     data: Frame,
     pod: Frame,
@@ -378,7 +378,7 @@ def _draw_large_pod(picture: Picture, data: Frame, pod: Frame, cell: Box) -> flo
     else:
         text += draw_small_mark(r, mark)
     below = gap + 13 * len(lines) + 4 if lines else -2
-    _add_pod(picture, data, pod, cell.cx, cell.y + 6 + r, r, text, below)
+    add_pod(picture, data, pod, cell.cx, cell.y + 6 + r, r, text, below)
     return cell.y + 6 + 2 * r + below
 
 
@@ -412,7 +412,7 @@ def _draw_listed_pod(picture: Picture, data: Frame, pod: Frame, row: Box) -> Non
     if status:
         x = 15 + measure_text(name, 12)
         text += draw_text(x, 4, status, size=12, fill=_get_status_color(pod))
-    _add_pod(picture, data, pod, row.x + 9, row.cy, r, text)
+    add_pod(picture, data, pod, row.x + 9, row.cy, r, text)
 
 
 def _draw_grid(
@@ -421,7 +421,7 @@ def _draw_grid(
     columns = max(int(area.w // pitch), 1)
     for at, pod in enumerate(pods):
         x, y = area.x + (at % columns + 0.5) * pitch, area.y + (at // columns + 0.5) * pitch
-        _add_pod(picture, data, pod, x, y, pitch * 0.44, draw_small_mark(pitch * 0.44, pod["mark"]))
+        add_pod(picture, data, pod, x, y, pitch * 0.44, draw_small_mark(pitch * 0.44, pod["mark"]))
 
 
 def draw_waiting_pods(picture: Picture, area: Box, data: Frame, pods: Sequence[Frame]) -> None:
@@ -443,7 +443,7 @@ def draw_system_pods(
     pitch = min(2 * SYSTEM_RADIUS + (2 if len(pods) < 4 else -3), row.w / len(pods))
     for at, pod in enumerate(pods):
         x = row.right - (len(pods) - at - 0.5) * pitch
-        _add_pod(
+        add_pod(
             picture,
             data,
             pod,

@@ -86,6 +86,7 @@ class Renderer:
 
     def _draw(self, frame: dict[str, Any]) -> Picture:
         view = self.view
+        frame = frame | {"has_large_text": True} if view.has_large_text else frame
         with lock_of(view.cluster), use_names_of(view.cluster):
             return view.kind.draw(frame, view.width)
 

@@ -49,7 +49,7 @@ export function createSizing({ root, parts, send }, large) {
   const measureSmall = () =>
     parts.task && { small_width: showsFiles() ? parts.holder.clientWidth : 0 };
   const describeSize = (width) =>
-    width && `${width} of ${parts.holder.offsetWidth} ${showsFiles()}`;
+    width && `${width} of ${parts.holder.offsetWidth} ${showsFiles()} ${large()}`;
   // Use full screen if the browser allows it, and otherwise a wide view inside the page.
   const screen = (wanted) => {
     // The button that was pressed disappears, and a clicker's keys need the focus.
@@ -159,14 +159,14 @@ export function createSizing({ root, parts, send }, large) {
     if (!size || size === measured) return;
     measured = size;
     parts.headline.style.minHeight = "";
-    send({ command: "fit", width, ...measureSmall() });
+    send({ command: "fit", width, large: large(), ...measureSmall() });
   };
   const onResize = () => requestAnimationFrame(() => parts.holder && fit());
   const sizes = new ResizeObserver(onResize);
   const start = () => {
     const width = scale();
     measured = describeSize(width);
-    send({ command: "here", width, ...measureSmall() });
+    send({ command: "here", width, large: large(), ...measureSmall() });
     sizes.observe(parts.holder);
     addEventListener("resize", onResize);
   };

@@ -215,7 +215,7 @@ class LiveView:
 
     def display(self, root: View) -> None:
         """Display another view in this widget."""
-        root.resize(self.root.width)
+        root.resize(self.root.width, has_large_text=self.root.has_large_text)
         if self.root is not self.source:
             self.root.live = None
         self.root, root.live = root, self
@@ -385,12 +385,12 @@ class LiveView:
         """
         with lock_of(self.root.cluster):
             if redraws:
-                width = self.root.width
+                width, is_large = self.root.width, self.root.has_large_text
                 self.root.resize(self._first_width)
                 try:
                     self.state = self.view.state()
                 finally:
-                    self.root.resize(width)
+                    self.root.resize(width, has_large_text=is_large)
             self._held_picture = self._render_picture()
 
     def keep_saved_picture(self) -> None:
@@ -510,7 +510,10 @@ class LiveView:
             if command not in WAITING_COMMANDS and not content.get("phase"):
                 self.stop_waiting()
             if command in REDRAWING_COMMANDS:
-                self.root.resize(float(content.get("width") or 0) or view.width)
+                self.root.resize(
+                    float(content.get("width") or 0) or view.width,
+                    has_large_text=bool(content.get("large", view.has_large_text)),
+                )
                 if command != "whole":
                     self._small_width = float(content.get("small_width") or 0)
                 if command != "fit":

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import io
+from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
@@ -85,16 +85,12 @@ def test_the_readme_animation_tells_the_whole_story(tmp_path):
 
 @pytest.mark.slow
 @pytest.mark.native
-def test_a_character_without_a_font_leaves_the_rest_of_its_line_alone():
-    image = pytest.importorskip("PIL.Image")
-    pytest.importorskip("resvg_py")
-
-    def draw_start(ending):
-        svg = (
-            '<svg xmlns="http://www.w3.org/2000/svg" width="400" height="30"><text y="20" '
-            f'font-family="DejaVu Sans Mono" font-size="14">forward . dns # {ending}</text></svg>'
-        )
-        with image.open(io.BytesIO(images.rasterize(svg, 1))) as png:
-            return png.crop((0, 0, 100, 30)).tobytes()
-
-    assert any(draw_start("a")) and draw_start("公司") == draw_start("a")
+def test_only_dejavu_is_taken_from_matplotlib(monkeypatch):
+    """Its last-resort font can turn a whole line with one unknown character into boxes."""
+    pytest.importorskip("matplotlib")
+    resvg, options = pytest.importorskip("resvg_py"), {}
+    monkeypatch.setattr(resvg, "svg_to_bytes", lambda **given: options.update(given) or b"")
+    images.rasterize("<svg/>", 1)
+    names = [Path(one).name for one in options["font_files"]]
+    assert "font_dirs" not in options and "DejaVuSansMono-Bold.ttf" in names
+    assert all(name.startswith("DejaVu") for name in names)

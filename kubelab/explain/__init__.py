@@ -21,6 +21,7 @@ This is how the creation of a Deployment's three pods is told.
   Most events give none.
 - Chapter (`explain/chapters/grouping.py`, `explain/chapters/outline.py`): The three milestones have
   the same kind and actor, so they share a chapter, which follows the chapter of their cause.
+  `explain/chapters/shortening.py` decides what a long story leaves out.
 - Ending (`explain/lookahead.py`, `explain/endings/record.py`): When nothing is left to wait for,
   and a fork shows no news for two minutes, a record says what became of the change, what it caused,
   what clients notice and what was wrong before.

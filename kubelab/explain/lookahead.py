@@ -96,6 +96,12 @@ def _summarize(cluster: ClusterLike, story: Story, reach: ActionReach, end_ns: i
     # These come and go with a CronJob's runs, or with the rounds of a crash loop.
     causes = {one for one in causes if one[0].kind not in ("CronJob", "Service")}
     causes = {one for one in causes if reach.includes(one[0])}
+    # An autoscaler's error about pods that are starting can give way to a lasting one.
+    errors = {
+        one.text
+        for key, one in state.failures.items()
+        if one.reason == Reason.NO_METRICS and reach.includes(key)
+    }
     waits = [
         one.timer
         for one in story.list_waits(cluster)
@@ -103,4 +109,5 @@ def _summarize(cluster: ClusterLike, story: Story, reach: ActionReach, end_ns: i
     ]
     timers = {one for one in waits if not one.recurs and one.reason != Reason.PROGRAM}
     # Requests that were sent during a brief outage may fail only after it has ended.
-    return causes, traffic and (traffic.cut_off, traffic.spared, traffic.failed > 0), timers
+    requests = traffic and (traffic.cut_off, traffic.spared, traffic.failed > 0)
+    return causes, errors, requests, timers

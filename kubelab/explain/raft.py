@@ -16,7 +16,7 @@ from kubelab.api.etcd_events import changes_keys
 from kubelab.explain import replication
 from kubelab.explain.captions import Caption
 from kubelab.explain.chapters.chapter import ACTION, CHANGE, ENDING, Chapter
-from kubelab.explain.chapters.outline import MAX_CHAPTERS
+from kubelab.explain.chapters.shortening import MAX_CHAPTERS
 from kubelab.explain.endings.wording import describe_etcd
 from kubelab.explain.index import Index, index_of
 from kubelab.explain.past import read_key_at

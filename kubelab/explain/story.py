@@ -13,15 +13,11 @@ from contextlib import contextmanager
 from itertools import pairwise, takewhile
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.apps.autoscalers import AUTOSCALER
 from kubelab.explain.apps.reach import ActionReach, AppReach
 from kubelab.explain.chapters.chapter import ENDING, Chapter
-from kubelab.explain.chapters.outline import (
-    ROOMY_CHAPTERS,
-    WAVE_GAP_NS,
-    Outline,
-    Wave,
-    build_wait_chapter,
-)
+from kubelab.explain.chapters.outline import WAVE_GAP_NS, Outline, Wave, build_wait_chapter
+from kubelab.explain.chapters.shortening import ROOMY_CHAPTERS
 from kubelab.explain.endings import forks
 from kubelab.explain.endings.builder import EndingBuilder
 from kubelab.explain.endings.comparison import is_system
@@ -42,6 +38,7 @@ from kubelab.explain.records.actions import REQUEST_VERBS, get_action_log, has_c
 from kubelab.explain.records.hold_reasons import Telling
 from kubelab.explain.records.holds import get_reason, list_hold_changes
 from kubelab.explain.records.invocations import is_same_invocation
+from kubelab.explain.records.load_changes import find_last_change, list_varying_loads
 from kubelab.explain.records.outages import Outages
 from kubelab.explain.records.waits import MIN_WAIT_NS, Wait
 from kubelab.explain.records.writers import find_event_subject
@@ -62,6 +59,8 @@ EVICTION_RETRY_NS = 6 * SECOND
 MEMBER_JOIN_NS = 3 * SECOND
 # Without a fork, a story watches the cluster itself for this long after a fault or a new load.
 WATCH_NS = 31 * SECOND
+# A change in a load's rate has reached the metrics and an autoscaler's check within this time.
+REACTION_NS = 60 * SECOND
 # A story that forks have prolonged this often ends as it stands.
 MAX_EXTENSIONS = 16
 MAX_CACHED_STORIES = 4
@@ -96,6 +95,10 @@ class Story:
         self._outlook, self._looked_at, self._extensions = Outlook(), (-1, -1), 0
         # The latest event that may have fixed an earlier failure: the action, or a node's change.
         self._possible_fix = start
+        # The time of each varying load's last change, by the event that set its rate.
+        self._load_changes: dict[int | None, int] = {}
+        # The end of the latest timer that the story has waited for.
+        self._awaited_ns = 0
         # The time of the latest milestone.
         self.quiet_ns = trace[start - 1].ns if start <= len(trace) else cluster.world.now
         if start <= len(trace) and is_action(cluster, trace[start - 1]):
@@ -315,25 +318,43 @@ class Story:
         ]
         if awaited:
             wait = awaited[0]
-            is_new = wait.until_ns >= patience and wait.timer not in self.outline.timers
-            return self._build_pause(trace, wait) if is_new and not wait.is_background else None
+            self._awaited_ns = wait.until_ns
+            is_new = wait.until_ns >= patience and self.outline.tells(wait)
+            return self._build_pause(trace, wait) if is_new else None
         if self.reader.has_fault and world.now < self.wave_ends_ns and world.next_time():
             # The next action would otherwise come at the same moment, and join this story.
             return None
-        if world.now < find_reload_deadline(cluster, self):
+        if world.now < max(find_reload_deadline(cluster, self), self._find_load_deadline(cluster)):
             return None
         outlook = self._look_ahead(cluster)
         if world.now < outlook.news_ns:
             return None
         return self._build_ending(cluster, self.list_waits(cluster), outlook)
 
+    def _find_load_deadline(self, cluster: ClusterLike) -> int:
+        """Return the time by which the changes of the story's loads have taken effect, or 0.
+
+        No fork may run a rate function, so the story watches the cluster itself until then.
+        """
+        deadline_ns = 0
+        for load in list_varying_loads(cluster.world):
+            written = (one.subject.kind for one in self.milestones if one.is_user)
+            if (load.cause or 0) >= self.start or AUTOSCALER in written:
+                if load.cause not in self._load_changes:
+                    self._load_changes[load.cause] = find_last_change(cluster.world, load)
+                deadline_ns = max(deadline_ns, self._load_changes[load.cause] + REACTION_NS)
+        return deadline_ns
+
     def _look_ahead(self, cluster: ClusterLike) -> Outlook:
         """Return what a fork shows, which is reused until something new happens."""
         moment = self.cycles.began, len(get_action_log(cluster).changes)
         if not forks.can_run(cluster):
-            is_watched = self.reader.has_fault or cluster.trace[self.start - 1].target == "load"
+            is_watched = self.reader.has_fault or self.reader.has_load
             is_watched |= idle.has_work_before(cluster.world, cluster.world.now + waits.BRIEF_NS)
-            return Outlook(self.quiet_ns + WATCH_NS if is_watched else 0)
+            # What a timer sets off can come a few seconds after it.
+            has_fired = self._awaited_ns <= cluster.world.now
+            since_ns = max(self.quiet_ns, self._awaited_ns if has_fired else 0)
+            return Outlook(since_ns + WATCH_NS if is_watched else 0)
         is_asking = self.newest == get_readings(cluster).question_event
         if is_asking or not any(moment) or self._extensions > MAX_EXTENSIONS:
             return Outlook()

@@ -489,7 +489,12 @@ class LoadGenerator(Component):
         failed_edges = load.recorder.failed_edges
         second = load.recorder.close_second(self.seconds, self.world.current or 0, servers)
         if load.is_running:
+            earlier = load.rps
             self._update_rate(load)
+            low, high = sorted((earlier, load.rps))
+            # A story tells of a rate that doubles or halves at once, but not of a gradual change.
+            if high >= max(2 * low, low + 1):
+                self.note(rate_jump=[round(earlier, 3), round(load.rps, 3)])
         self.note(
             load=name,
             second=load.ticks,

@@ -88,6 +88,10 @@ class ActionReach:
         """Check whether the action affects an object, rather than only follows it."""
         return True
 
+    def is_loaded(self, subject: Subject) -> bool:
+        """Check whether the requests of a load that the action has set depend on an app."""
+        return False
+
     def is_endless(self, subject: Subject) -> bool:
         """Check whether an object's app was going in circles when the action came."""
         return False
@@ -120,6 +124,7 @@ class AppReach(ActionReach):
         # The event in which each app joined the story.
         self._joined: dict[Subject, int] = {}
         self._touched: set[Subject] = set()
+        self._loaded: set[Subject] = set()
         # The milestones that can bring another app in, and the events of those that were left out.
         self._causes: dict[int, Milestone] = {}
         self._omitted: set[int] = set()
@@ -136,6 +141,9 @@ class AppReach(ActionReach):
     def is_caused(self, subject: Subject) -> bool:
         workload = self.get_workload(subject)
         return workload in self._touched or workload not in self._apps.needs
+
+    def is_loaded(self, subject: Subject) -> bool:
+        return subject in self._loaded
 
     def is_endless(self, subject: Subject) -> bool:
         app = self.get_workload(subject)
@@ -292,6 +300,8 @@ class AppReach(ActionReach):
             known = [one for one in destinations if one in self._apps.owners]
             needed = self._list_needed(known or [any_of("Service")])
             self._touch(*(one for one in needed if one in self._apps.nodes))
+            if known and event.verb == "begin":
+                self._loaded |= needed
         # Most of a load's requests leave no trace, so any autoscaled app may be serving them.
         self._touch(*(one for one in self._apps.needs if one.kind == AUTOSCALER))
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from kubelab.explain.readers.milestone_kinds import MilestoneKind
+from kubelab.explain.readers.milestone_kinds import DECISION, MilestoneKind
 from kubelab.explain.readers.milestones import Milestone
 
 # With more workloads than this, one tells a step for all of them.
@@ -41,6 +41,8 @@ class Grouping:
         # The steps that have been placed, and those that have been told, each with its subject.
         self.steps: set[object] = set()
         self.known: set[object] = set()
+        # The steps that have been placed as decisions.
+        self._decided: set[object] = set()
         # The latest draft if it has repeats, to which the next wave can add.
         self.repeats: Draft | None = None
         self.has_own_pods = False
@@ -88,6 +90,10 @@ class Grouping:
         step, key = milestone.step, milestone.key
         # An action that is told in its own words, such as starting another member, is no repeat.
         is_repeat = self._is_told(milestone) and milestone.kind is not MilestoneKind.ACTION
+        if milestone.importance == DECISION and not self.is_crowd:
+            # The same step may have been mere routine so far.
+            is_repeat &= step in self._decided
+            self._decided.add(step)
         self.steps.add(step)
         self._series.setdefault(step[:-1], set()).add(step[-1])
         if self._drafts and _continues_faults(milestone, self._drafts[-1].milestones[0]):

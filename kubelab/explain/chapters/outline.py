@@ -1,15 +1,16 @@
 """Turn the milestones of a story into chapters.
 
 Milestones that follow each other closely form a wave, which `grouping.py` divides into chapters.
-A long pause between two waves is a wait. A story that grows too long loses its details.
+A long pause between two waves is a wait. `shortening.py` cuts a story that grows too long.
 
 A write that changes what `kubectl get` shows gets a chapter, as do an image pull, a change to
 kube-proxy's rules, an election, a failed probe, a refused request, a rule that holds something
 back, such as maxUnavailable, and a pause of seven seconds or more.
 
 The same change to several objects is one chapter. So are the later rounds of a cycle, and the same
-steps of more than three workloads. The pods in kube-system appear only if the user acts on them, or
-if the story has none of the user's.
+steps of more than three workloads, but every size that a controller chooses is told. The pods in
+kube-system appear only if the user acts on them, or if the story has none of the user's. The taints
+of a node that is starting never do.
 """
 
 from __future__ import annotations
@@ -19,28 +20,33 @@ from dataclasses import dataclass
 
 from kubelab.explain.chapters.chapter import ACTION, CHANGE, REPEAT, WAIT, Chapter
 from kubelab.explain.chapters.grouping import Draft, Grouping
+from kubelab.explain.chapters.shortening import ROOMY_CHAPTERS, lead_with_rescales, omit, shorten
 from kubelab.explain.readers.milestone_kinds import (
-    DETAIL,
-    ESSENTIAL,
+    DECISION,
     MINOR_DETAIL,
     NETWORK,
     REPEATS,
     MilestoneKind,
 )
 from kubelab.explain.readers.milestones import Milestone
-from kubelab.explain.records.waits import UNNAMED, Timer, Wait, format_duration
-from kubelab.explain.sentences import join_sentences, shorten_note, split_title
+from kubelab.explain.records.waits import RETRY, UNNAMED, Timer, Wait, format_duration
+from kubelab.explain.sentences import join_sentences, split_title
+from kubelab.explain.wording.rescales import list_rescales
 from kubelab.explain.wording.titles import (
-    MAX_REASON_LENGTH,
     describe_repeats,
+    list_consequences,
     write_chapter_label,
     write_reason,
     write_title,
 )
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.records.reason_names import Reason
+from kubelab.sim.records.reasons import Subject
 
 WAVE_GAP_NS = SECOND // 4
-MAX_CHAPTERS, ROOMY_CHAPTERS = 15, 11
+PERIODIC_CHECKS = (Reason.NEXT_CHECK, Reason.SCAN)
+# A wait of at most this length is a detail in a long story, unless it follows a failure.
+MAX_SHORT_WAIT_NS = 15 * SECOND
 # The first kind is no news if, in the same wave, its actor does the second to the same subject.
 IMPLIED_BY = {
     MilestoneKind.RUNNING: MilestoneKind.READY,
@@ -62,6 +68,8 @@ def build_wait_chapter(wait: Wait, start: int, end: int) -> Chapter:
     label = f"{wait.timer.label}, {format_duration(wait.measure())}"
     chapter = Chapter(wait.describe(), label, WAIT, start, end, wait.since_ns, wait.timer.why, wait)
     subject = wait.hold.subject if wait.hold and wait.hold.subject.kind else None
+    if wait.measure() <= MAX_SHORT_WAIT_NS and wait.timer is not RETRY:
+        chapter = chapter._replace(importance=MINOR_DETAIL)
     return chapter._replace(subject=subject, actor=wait.actor)
 
 
@@ -80,16 +88,18 @@ class Outline:
         self._grouping = Grouping(start)
         self._grouping.has_own_pods = has_own_pods
         self._is_about_system = False
+        self._starting_nodes: set[Subject] = set()
         for wave in waves:
             known = len(self.chapters)
             self._add_wave(wave)
             # A story that is getting long saves its room for the waves that may follow.
-            self._omit(MINOR_DETAIL, ROOMY_CHAPTERS, known + bool(wave.pause) * 2)
+            omit(self.chapters, MINOR_DETAIL, ROOMY_CHAPTERS, known + bool(wave.pause) * 2)
         self._add_repeats()
-        self._shorten()
+        shorten(self.chapters)
 
     def _add_wave(self, wave: Wave) -> None:
         milestones = _drop_implied(self._select(wave.milestones))
+        milestones = [one for one in milestones if not self._is_startup_taint(one)]
         if milestones and wave.pause:
             self._add_pause(wave.pause, milestones)
         for draft in self._grouping.group(milestones):
@@ -109,11 +119,26 @@ class Outline:
         )
         return own if self._grouping.has_own_pods and not self._is_about_system else wave
 
+    def _is_startup_taint(self, milestone: Milestone) -> bool:
+        """Check for the taint that a new node has until the controller sees that it is Ready."""
+        if milestone.kind is MilestoneKind.NODE_CREATED:
+            self._starting_nodes.add(milestone.subject)
+        elif milestone.kind is MilestoneKind.NODE_NOT_READY:
+            self._starting_nodes.discard(milestone.subject)
+        is_taint = milestone.kind in (MilestoneKind.TAINTED, MilestoneKind.UNTAINTED)
+        return is_taint and milestone.subject in self._starting_nodes
+
+    def tells(self, wait: Wait) -> bool:
+        """Check whether a wait is worth a chapter after those so far."""
+        # A periodic check only explains why nothing happens at first.
+        is_routine = wait.timer.reason in PERIODIC_CHECKS and bool(self.timers)
+        return not (is_routine or wait.timer in self.timers or wait.is_background)
+
     def _add_pause(self, pause: Chapter, following: list[Milestone]) -> None:
         wait = pause.wait
-        if wait is None or wait.timer in self.timers or wait.is_background:
+        if wait is None or not self.tells(wait):
             return
-        if wait.timer is UNNAMED and all(one.step in self._grouping.steps for one in following):
+        if wait.timer is UNNAMED and all(map(self._is_expected, following)):
             return
         # In a crowd, another workload's setting is no reason to tell a wait again.
         is_told = self._grouping.is_crowd and wait.timer.reason in {
@@ -123,6 +148,10 @@ class Outline:
         if not is_told:
             self._add_repeats()
             self.chapters.append(pause)
+
+    def _is_expected(self, milestone: Milestone) -> bool:
+        """Check for a repeat, or for a change whose time the user has set."""
+        return milestone.step in self._grouping.steps or milestone.kind is MilestoneKind.RATE_JUMP
 
     def _add_repeats(self) -> None:
         if self._grouping.repeats:
@@ -134,17 +163,25 @@ class Outline:
             return
         chapter = self._build_chapter(draft)
         if draft.is_repeat:
-            rounds = [one for one in self.chapters if one.kind == REPEAT]
-            begun = {one.subject for told in rounds[-1:] for one in told.milestones}
-            title, why, lead = describe_repeats(draft.milestones, self._grouping.known, begun)
-            chapter = chapter._replace(label="Repeats", kind=REPEAT, importance=REPEATS)
-            # A picture marks the actor of the first milestone, so the words must tell that one.
-            milestones = sorted(chapter.milestones, key=lambda one: one.key != lead[0].key)
-            chapter = chapter._replace(milestones=tuple(milestones), actor=lead[0].actor)
+            chapter = self._tell_repeats(chapter, draft.milestones)
         else:
             title, why = describe_change(draft.milestones, draft.rules)
-        self.chapters.append(chapter._replace(title=title, why=why))
+            chapter = chapter._replace(title=title, why=why)
+        if any(one.importance == DECISION for one in draft.milestones):
+            chapter = chapter._replace(importance=DECISION)
+        self.chapters.append(chapter)
         self._grouping.known.update((one.step, one.subject) for one in draft.milestones)
+
+    def _tell_repeats(self, chapter: Chapter, steps: Sequence[Milestone]) -> Chapter:
+        rounds = [one for one in self.chapters if one.kind == REPEAT]
+        begun = {one.subject for told in rounds[-1:] for one in told.milestones}
+        chapter = chapter._replace(label="Repeats", kind=REPEAT, importance=REPEATS)
+        if list_rescales(steps):
+            return lead_with_rescales(chapter, list_consequences(steps, self._grouping.known))
+        title, why, lead = describe_repeats(steps, self._grouping.known, begun)
+        # A picture marks the actor of the first milestone, so the words must tell that one.
+        milestones = tuple(sorted(chapter.milestones, key=lambda one: one.key != lead[0].key))
+        return chapter._replace(title=title, why=why, milestones=milestones, actor=lead[0].actor)
 
     def _build_chapter(self, draft: Draft) -> Chapter:
         """Return the next chapter, without its sentences."""
@@ -170,29 +207,6 @@ class Outline:
             importance=first.importance,
         )
 
-    def _omit(self, importance: int, most: int, first: int = 1) -> None:
-        """Remove chapters of at most this importance from an index on, until `most` remain."""
-        chapters = self.chapters
-        while len(chapters) > max(most, first):
-            latest_first = reversed(range(max(first, 1), len(chapters)))
-            at = min(latest_first, key=self._weigh)
-            if self._weigh(at) > importance:
-                return
-            start = chapters.pop(at).start
-            if at < len(chapters):
-                chapters[at] = chapters[at]._replace(start=start)
-
-    def _weigh(self, at: int) -> int:
-        """Return a chapter's importance. A story's last wait must lead to something."""
-        is_result = at == len(self.chapters) - 1 and self.chapters[at - 1].kind == WAIT
-        return ESSENTIAL if is_result else self.chapters[at].importance
-
-    def _shorten(self) -> None:
-        """Leave room for the ending: omit details, and then fold what is still too much."""
-        self._omit(DETAIL, MAX_CHAPTERS - 1)
-        if len(self.chapters) >= MAX_CHAPTERS:
-            self.chapters[MAX_CHAPTERS - 3 : -1] = [_fold(self.chapters[MAX_CHAPTERS - 3 : -1])]
-
 
 def _drop_implied(wave: list[Milestone]) -> list[Milestone]:
     facts = {(one.kind, one.subject, one.actor) for one in wave}
@@ -212,17 +226,3 @@ def describe_change(group: Sequence[Milestone], rules: Sequence[Milestone] = ())
     """Return the title and the reason for milestones with the same key."""
     title, rest = split_title(write_title(group))
     return title, join_sentences([rest, write_reason(group), write_title(rules) if rules else ""])
-
-
-def _fold(chapters: list[Chapter]) -> Chapter:
-    folded = Chapter(
-        title=f"{len(chapters)} more steps follow",
-        label="More",
-        kind=CHANGE,
-        start=chapters[0].start,
-        end=chapters[-1].end,
-        ns=chapters[-1].ns,
-        why=shorten_note(join_sentences(one.title for one in chapters), MAX_REASON_LENGTH),
-        events=tuple(event for one in chapters for event in one.events),
-    )
-    return folded._replace(milestones=tuple(fact for one in chapters for fact in one.milestones))

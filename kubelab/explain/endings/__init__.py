@@ -17,7 +17,10 @@ copy.
   you replaced.
 
 On such clusters, an ending also does not look ahead for a retry that succeeds, so it describes only
-the present. An ending names an earlier fault if it keeps a component from running or from storing
+the present. However, it does call a load's rate function for the next 30 minutes, so that the story
+lasts until the load's last change.
+
+An ending names an earlier fault if it keeps a component from running or from storing
 changes. A latency, a slow disk or lost etcd messages usually stay under Details, even if they are
 bad enough to decide the outcome. kubelab cannot tell which errors the real kubectl or Helm ignores,
 so an ending may report one of those as a refusal.

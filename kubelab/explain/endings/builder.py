@@ -8,6 +8,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.links.record import Grade
 from kubelab.explain.apps.reach import ActionReach
 from kubelab.explain.endings import components, remedies, repairs
+from kubelab.explain.endings.administration import iter_administration_effects
 from kubelab.explain.endings.causes import find_clues, find_ending_miss, find_other_clues
 from kubelab.explain.endings.change import find_change
 from kubelab.explain.endings.comparison import Comparison, State, find_action
@@ -16,7 +17,7 @@ from kubelab.explain.endings.drains import add_drain_facts
 from kubelab.explain.endings.effects import list_effects
 from kubelab.explain.endings.node_groups import find_node_scaling
 from kubelab.explain.endings.record import Clients, Effect, EffectKind, Ending, Fact, Rank
-from kubelab.explain.endings.scaling import iter_scaling_effects
+from kubelab.explain.endings.scaling import iter_idle_autoscalers, iter_scaling_effects
 from kubelab.explain.endings.stalls import list_stalls
 from kubelab.explain.endings.storage import list_data_effects
 from kubelab.explain.endings.traffic import EndpointHistory, is_own_outage, split_traffic
@@ -81,6 +82,8 @@ class EndingBuilder:
             else:
                 effects.append(Effect(EffectKind.BROKEN, trouble.subject, problem=trouble))
         effects += components.iter_effects(story, new_faults)
+        effects += iter_administration_effects(story)
+        effects += iter_idle_autoscalers(story)
         effects += _list_deciders(story, effects)
         traffic, other_traffic = split_traffic(story)
         cause = self.endpoints.find_interruption(story, traffic)
@@ -100,7 +103,8 @@ class EndingBuilder:
         change = add_drain_facts(story, find_change(story, repeated))
         has_recovered = traffic and not (traffic.failing_share or traffic.has_stopped)
         if action and traffic and traffic.failed and has_recovered and change.rank is Rank.CHANGE:
-            if any(one.rank is Rank.BROKEN for one in effects):
+            # What a load has left broken matters more than the requests that it lost on the way.
+            if action.target != "load" and any(one.rank is Rank.BROKEN for one in effects):
                 # Since requests succeed now, what is still broken would be taken for the cause.
                 change = change._replace(subject=None, rank=Rank.INTERRUPTION)
         ending = Ending(change, tuple(effects), clients, (*earlier, *old_faults))

@@ -25,7 +25,7 @@ from kubelab.explain.records.actions import get_action_log, is_action
 from kubelab.explain.records.corefile import COREFILE
 from kubelab.explain.records.holds import describe_hold
 from kubelab.explain.records.permissions import explain_access
-from kubelab.explain.records.settings import describe_setting, name_setting
+from kubelab.explain.records.settings import describe_setting, is_static, name_setting
 from kubelab.explain.records.versions import list_written_keys
 from kubelab.explain.traffic.packets import list_slices
 from kubelab.explain.traffic.requests import describe_request
@@ -304,8 +304,19 @@ def _build_success(story: Comparison) -> Change:
             return Change(Fate.IN_EFFECT, subject, Rank.CHANGE, facts)
     first = next(iter(story.writes), None)
     if first is None:
+        if change := _find_new_setting(story):
+            return change
         return Change(Fate.IN_EFFECT, None, Rank.CHANGE, _list_action_facts(story))
     return Change(Fate.IN_EFFECT, first, Rank.CHANGE, tuple(_iter_storage_facts(story)))
+
+
+def _find_new_setting(story: Comparison) -> Change | None:
+    """Return an edit of the control plane, which matters more than the restart that applies it."""
+    restarted = [name_of(app.obj) for app in story.changed if is_static(app.obj)]
+    if not restarted or not (settings := list(_iter_setting_facts(story))):
+        return None
+    facts = *settings, Fact("restarted for it", {"names": restarted})
+    return Change(Fate.IN_EFFECT, story.changed[0].subject, Rank.SYSTEM_APP, facts)
 
 
 def _iter_storage_facts(story: Comparison) -> Iterator[Fact]:

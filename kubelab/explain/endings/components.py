@@ -20,7 +20,7 @@ from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 ROLES = ("apiserver", "controller-manager", "scheduler")
-PODS_SPARED = Fact("pods spared")
+PODS_SPARED, NO_WRITES = Fact("pods spared"), Fact("no writes")
 
 
 def iter_effects(story: Comparison, new_faults: list[Problem]) -> Iterator[Effect]:
@@ -100,6 +100,10 @@ def _build_fault(story: Comparison, fault: Problem) -> Effect:
         # An earlier fault of another replica decides as much as the new one does.
         fault = fault._replace(text=blocker.text, brief=blocker.text, values=blocker.values)
     facts = [Fact(f"no {lost[0]}" if lost else "fault", {"fault": fault.text})]
+    if fault.reason == Reason.NO_QUORUM and not story.is_fault:
+        # The API servers have only exited for lack of etcd, and would crowd out its quorum.
+        members = problems.find_outage("etcd") or fault
+        facts = [Fact("fault", {"fault": members.text}), Fact("cause", {"reason": NO_WRITES})]
     if not story.writes:
         facts += _list_spared(story)
     # A cordon is told as the write that it is.

@@ -34,7 +34,11 @@ HARMLESS = (Reason.PAUSED, Reason.RETRY_DUE)
 
 
 class Rank(IntEnum):
-    """What a finding is about. The one that comes first here takes the headline."""
+    """What a finding is about. The one that comes first here takes the headline.
+
+    What is wrong comes first, with the gravest at the top. From `DECIDER` to `FAULT` follows
+    what the user has achieved, and only then the side effects on the cluster's own pods.
+    """
 
     BLOCKED = auto()
     INTERRUPTION = auto()
@@ -45,8 +49,8 @@ class Rank(IntEnum):
     APP = auto()
     RESPONSE = auto()
     COMPONENT = auto()
-    SYSTEM_APP = auto()
     FAULT = auto()
+    SYSTEM_APP = auto()
     RECOVERY = auto()
     # Every ending has a change, so what follows it never takes the headline.
     CHANGE = auto()

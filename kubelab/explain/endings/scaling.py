@@ -4,11 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from kubelab.explain.apps.autoscalers import AUTOSCALER, Check, find_last_check, list_own_checks
+from kubelab.explain.apps.autoscalers import (
+    AUTOSCALER,
+    Check,
+    find_last_check,
+    get_target,
+    list_own_checks,
+)
 from kubelab.explain.endings.comparison import Comparison
 from kubelab.explain.endings.record import Effect, EffectKind, Fact, Rank
-from kubelab.explain.health.inference import count_wanted_pods
+from kubelab.explain.health.inference import count_wanted_pods, get_subject
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
+from kubelab.explain.readers.milestones import Milestone
 from kubelab.explain.records.holds import list_hold_changes
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.records.reason_names import Reason
@@ -36,6 +43,22 @@ def iter_scaling_effects(story: Comparison) -> Iterator[Effect]:
                 yield _build_effect(story, check)
 
 
+def iter_idle_autoscalers(story: Comparison) -> Iterator[Effect]:
+    """Yield each autoscaler that should react to the story's load, but was broken before it began.
+
+    In a task, finding that out is the learner's job.
+    """
+    if story.now.problems.hides_causes:
+        return
+    for scaler in story.now.list_kind(AUTOSCALER):
+        subject, target = get_subject(scaler), get_target(scaler)
+        problem = story.now.failures.get(subject)
+        if problem and story.is_unchanged(problem) and story.reach.is_loaded(target):
+            facts = tuple(iter_missing_request(story, subject))
+            facts = facts or (Fact("problem", {"problem": problem}),)
+            yield Effect(EffectKind.BROKEN, subject, Rank.BROKEN, facts, problem)
+
+
 def _is_resized(story: Comparison, subject: Subject) -> bool:
     old, new = story.before.apps.get(subject), story.now.apps.get(subject)
     return bool(old and new and count_wanted_pods(old.obj) != count_wanted_pods(new.obj))
@@ -46,7 +69,9 @@ def _build_effect(story: Comparison, check: Check) -> Effect:
     facts = _describe_check(story, check) if reading.metric else []
     values = {"count": reading.desired, "bound": BOUNDS.get(reading.limit)}
     rank = Rank.DECIDER
-    if values["bound"]:
+    if peak := _find_peak(story, check):
+        facts.insert(0, Fact("peak passed", {**values, "peak": peak}))
+    elif values["bound"]:
         facts.insert(0, Fact("at bound", values))
     elif reading.limit or any(app.subject == check.target for app in story.changed):
         rank = Rank.ASIDE
@@ -55,14 +80,25 @@ def _build_effect(story: Comparison, check: Check) -> Effect:
     return Effect(EffectKind.DECIDER, check.target, rank, tuple(facts))
 
 
+def _find_peak(story: Comparison, check: Check) -> int:
+    """Return the largest size that an app has had, if it neither began nor ended with it."""
+    steps = _list_rescales(story, check)
+    peak = max((int(one.note) for one in steps), default=0)
+    return peak if steps and peak > max(steps[0].values["earlier"], int(steps[-1].note)) else 0
+
+
+def _list_rescales(story: Comparison, check: Check) -> list[Milestone]:
+    scalings = (one for one in story.milestones if one.kind is MilestoneKind.SCALED)
+    return [one for one in scalings if one.subject == check.target]
+
+
 def _describe_check(story: Comparison, check: Check) -> list[Fact]:
     """Give the reading, and the stabilization window that the last change of size waited for."""
     values = {"reading": check.reading.describe()}
     if seconds := _find_ended_window(story, check.autoscaler, check.event.ns):
         return [Fact("stabilized", {**values, "seconds": seconds})]
     facts = [Fact("last check", values)]
-    scalings = (one for one in story.milestones if one.kind is MilestoneKind.SCALED)
-    steps = [one for one in scalings if one.subject == check.target]
+    steps = _list_rescales(story, check)
     if steps and (seconds := _find_ended_window(story, check.autoscaler, steps[-1].ns)):
         facts.insert(0, Fact("window passed", {"seconds": seconds}))
     return facts

@@ -243,6 +243,7 @@ TEXTS = {
     "at bound": "{app} is at {count:pod}, the autoscaler's {bound}",
     "lacks request": "{subject} cannot scale, because container {container} of pod {pod} has no "
     "{resource} request",
+    "peak passed": "the autoscaler took {app} up to {peak:pod}, and down to {count}",
     "size kept": "the autoscaler keeps {app} at {count:pod}",
     "manifest reverted": "The manifest scaled {app} to {count}, but that was undone",
     # Nodes and components.
@@ -259,6 +260,10 @@ TEXTS = {
     "slow writes": "Writes through the API time out",
     "stranded": "kubectl's requests to {server} fail",
     "partition replaced": "This partition replaces the earlier one",
+    "API works": "the API works again",
+    "control plane version": "the control plane{on} {age}runs {version}",
+    "kubelets version": "the {names:kubelet|kubelets}{on} {age}{names:runs|run} {version}",
+    "restarted for it": "The kubelet has restarted {names:pod|pods} {names}",
     "unstarted": "{names} {count:has|have} not started yet",
     "nodes": "the cluster now has {count:node} instead of {earlier}",
     "etcd revision": "etcd is at revision {revision}",

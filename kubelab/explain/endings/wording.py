@@ -117,6 +117,8 @@ def write_label(ending: Ending, *, is_waiting: bool) -> str:
     change = ending.change
     if change.is_failed_request and (ending.headline is change or not change.written):
         return FAILED
+    if change.fate is Fate.REFUSED and ending.headline is change:
+        return FAILED
     return SETTLED if is_unfinished else DONE
 
 

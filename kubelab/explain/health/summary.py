@@ -45,7 +45,19 @@ def summarize(
     troubles = [one for one in list_troubles(problems) if one.reason != Reason.LEFT_OVER]
     troubles.sort(key=lambda one: (is_aside(one), one.subject.key.startswith("kube-system/")))
     texts, faults = [one.text for one in troubles], [one.text for one in problems.faults]
+    if troubles and (outage := problems.find_outage()) and _is_static(problems, troubles[0]):
+        # As in an ending, the outage outranks the pods of the control plane that show it.
+        faults = [one.text for one in problems.faults if not _is_part_of(one, outage)]
+        return Summary(describe_counts(problems), [explain(outage), *texts], faults)
     return Summary(describe_counts(problems), texts, faults, any(map(is_aside, troubles[:1])))
+
+
+def _is_static(problems: Problems, problem: Problem) -> bool:
+    return problem.subject in {one.subject for one in problems.static_pod_problems.values()}
+
+
+def _is_part_of(fault: Problem, outage: Problem) -> bool:
+    return fault.text == outage.text or bool({*fault.names} & {*outage.names})
 
 
 def describe_counts(problems: Problems) -> str:

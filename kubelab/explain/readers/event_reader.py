@@ -158,6 +158,11 @@ def _read_pull(cluster: ClusterLike, event: Event) -> Milestone | None:
     return milestone._replace(is_system=pod.startswith(f"{SYSTEM}/"))
 
 
+def _read_rate_jump(cluster: ClusterLike, event: Event) -> Milestone:
+    earlier, rate = event.detail["rate_jump"]
+    return _build(event, MilestoneKind.RATE_JUMP, rate=f"{rate:g}", is_up=rate > earlier)
+
+
 def _read_static_pod(cluster: ClusterLike, event: Event) -> Milestone | None:
     pod = _get_pod(event).key
     if not (pod.startswith(SYSTEM) and pod.endswith(f"-{_get_node(event)}")):
@@ -402,6 +407,7 @@ VERB_READERS: dict[str, Reader] = {
 }
 # These read an event with any verb, if its detail has the key.
 DETAIL_READERS: dict[str, Reader] = {
+    "rate_jump": _read_rate_jump,
     "manifest_change": _read_manifest_change,
     DECISION_KEY: _read_decision,
     "in_a_row": _read_probe,

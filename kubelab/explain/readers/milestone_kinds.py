@@ -22,7 +22,8 @@ Text = str | Mapping[str, str]
 
 USER, NETWORK, NODE = "user", "network", "node"
 # A crowded story drops chapters up to MINOR_DETAIL, and an overfull one those up to DETAIL.
-MINOR_DETAIL, REPEATS, DETAIL, ESSENTIAL = 8, 9, 13, 15
+# A DECISION changes how many pods or nodes there are or must be. It is never dropped.
+MINOR_DETAIL, REPEATS, DETAIL, ESSENTIAL, DECISION = 8, 9, 13, 15, 16
 
 
 class Row(NamedTuple):
@@ -158,7 +159,7 @@ class MilestoneKind(Enum):
     DELETED = Row(
         {"is_terminating": "Terminating", "": "{noun} deleted"},
         "{actor} delete{v} {who}",
-        importance_for={"VolumeAttachment": 3},
+        importance_for={"VolumeAttachment": 3, "Node": DECISION},
         is_ageless=True,
     )
     REMOVED = Row(
@@ -172,12 +173,15 @@ class MilestoneKind(Enum):
     RELEASED = Row("Released", "{actor} release{v} {who} from {note}", importance=6)
     PHASE = Row("{note}", "{actor} mark{v} {who} as {note}")
     # Its words are those of the decision's row in `api/client/reasons.py`.
-    DECIDED = Row("{label}", "{actor} {action}")
+    DECIDED = Row("{label}", "{actor} {action}", importance=DECISION)
     # Its words are those of the hold's row in `hold_reasons.py`.
     HOLD = Row("{label}", "{state}", is_minor=True)
 
     # Workloads, claims and other kinds.
-    SCALED = _SCALING
+    SCALED = _SCALING._replace(
+        importance=DECISION,
+        addendum={"reads_usage": "The figures come from metrics-server", "": ""},
+    )
     REPLICA_SET_SCALED = _SCALING._replace(is_minor=True)
     REUSED = Row("Reused", "{actor} reuse{v} {who}")
     STALLED = Row("Stalled", "{actor} report{v} {note} for {who}", "{message}", is_failure=True)
@@ -197,6 +201,7 @@ class MilestoneKind(Enum):
         "{who} cannot add pods",
         "The metrics call for more, but maxReplicas is {note}",
         uses_decision=False,
+        importance=DECISION,
     )
     ESTABLISHED = Row("Established", "{actor} begin{v} to serve {who}", "{message}")
     ADDRESS = Row("Address", "{actor} give{v} {who} the address {note}")
@@ -478,8 +483,9 @@ class MilestoneKind(Enum):
         "Preempted",
         "{actor} preempt{v} {who}",
         "A pod with a higher priority fits on no node without this room",
+        importance=DECISION,
     )
-    EVICTED = Row("Evicted", "{actor} evict{v} {who}", "{message}")
+    EVICTED = Row("Evicted", "{actor} evict{v} {who}", "{message}", importance=DECISION)
     SIGNALED = Row("Signal", "{actor} tell{v} {who} to stop")
     STOPPED = Row("Stopped", "{actor} stop{v} {who}")
     STATIC_POD_STOPPED = Row(
@@ -551,6 +557,15 @@ class MilestoneKind(Enum):
         "CoreDNS reloads its Corefile in {who}",
         "A kubelet updates the file about once a minute, and CoreDNS checks it every 30 s",
         is_ageless=True,
+    )
+    RATE_JUMP = Row(
+        {"is_up": "Load rises", "": "Load falls"},
+        {
+            "is_up": "Your load rises to a rate of {rate} per second",
+            "": "Your load falls to a rate of {rate} per second",
+        },
+        importance=DECISION,
+        is_minor=True,
     )
     DROPPED = Row(
         "Dropped",

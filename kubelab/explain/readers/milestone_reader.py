@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.etcd_events import changes_keys
 from kubelab.api.objects import Obj, get
+from kubelab.explain.apps.autoscalers import AUTOSCALER
 from kubelab.explain.past import find_object, split_name
 from kubelab.explain.readers.event_reader import WRITING_VERBS, read_action, read_event
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
@@ -46,7 +47,7 @@ class MilestoneReader:
     def __init__(self, boot_ends_ns: int) -> None:
         self.boot_ends_ns = boot_ends_ns
         self.revision = 0
-        self.has_fault = self.may_drop = self.is_retrying = False
+        self.has_fault = self.has_load = self.may_drop = self.is_retrying = False
         # The last milestone in each event, and the first event that applied each revision.
         self.events: dict[int, Milestone] = {}
         self.writes: dict[int, int] = {}
@@ -114,6 +115,7 @@ class MilestoneReader:
             return [one for record in records for one in self._read_write(cluster, event, record)]
         if is_action(cluster, event) and event.verb not in WRITING_VERBS:
             self.has_fault |= event.target == "faults"
+            self.has_load |= event.target == "load"
             return [read_action(cluster, event)]
         milestone = read_event(cluster, event) if detail else None
         if milestone is None or not self._is_news(cluster, event, milestone.kind):
@@ -128,6 +130,9 @@ class MilestoneReader:
             return True
         if self._is_boot(cluster, event):
             return False
+        if kind is MilestoneKind.RATE_JUMP:
+            # An earlier load goes on by itself, and matters only to a change of its autoscaler.
+            return self.has_load or any(one.kind == AUTOSCALER for one in self._written)
         if kind is MilestoneKind.DROPPED:
             # Drops can go on forever, so only the first after a relevant change is news.
             return self.may_drop

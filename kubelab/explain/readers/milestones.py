@@ -8,7 +8,13 @@ from typing import NamedTuple
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, controller_of, get
 from kubelab.explain.past import split_name
-from kubelab.explain.readers.milestone_kinds import USER, MilestoneKind, Row, choose_case
+from kubelab.explain.readers.milestone_kinds import (
+    DECISION,
+    USER,
+    MilestoneKind,
+    Row,
+    choose_case,
+)
 from kubelab.node.kubelet.pod.container_actions import is_sidecar
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.records.reasons import Decision, Hold, Subject
@@ -146,6 +152,9 @@ class Milestone(NamedTuple):
 
     @property
     def importance(self) -> int:
+        if self.values.get("was_unschedulable"):
+            # A binding is routine, unless it ends the wait of a pod that had fit nowhere.
+            return DECISION
         return self.row.importance_for.get(self.subject.kind, self.row.importance)
 
     @property

@@ -146,8 +146,10 @@ def _iter_scaling(old: Obj, new: Obj) -> Iterator[Transition]:
         yield Transition(MilestoneKind.REUSED)
     before, after = get(old, "spec", "replicas"), get(new, "spec", "replicas")
     if isinstance(before, int) and isinstance(after, int) and before != after:
-        kind = MilestoneKind.REPLICA_SET_SCALED if is_replica_set else MilestoneKind.SCALED
-        yield Transition(kind, str(after), Obj(is_up=after > before))
+        # An autoscaler can also scale a ReplicaSet that has no Deployment.
+        is_part = is_replica_set and _get_owner(new)
+        kind = MilestoneKind.REPLICA_SET_SCALED if is_part else MilestoneKind.SCALED
+        yield Transition(kind, str(after), Obj(is_up=after > before, earlier=before))
 
 
 def is_bound(claim: Obj) -> bool:

@@ -8,7 +8,9 @@ from typing import NamedTuple
 from kubelab.api.client.reasons import REASONS
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.revisions import get_revision
+from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj, controller_of, get, key_of, namespace_of
+from kubelab.control_plane.controllers.podautoscaler.reading import READING_KEY
 from kubelab.control_plane.controllers.util.pods import is_terminating
 from kubelab.explain.past import find_object
 from kubelab.explain.readers import transitions
@@ -156,10 +158,22 @@ class WriteReader:
             )
         if transition.kind is MilestoneKind.SCHEDULED and decision:
             is_told = decision.event in self._early_choices
-            return Obj(_read_attempt(cluster, decision), is_decision_told=is_told)
+            earlier = get_condition(write.old or EMPTY, "PodScheduled").get("reason")
+            return Obj(
+                _read_attempt(cluster, decision),
+                is_decision_told=is_told,
+                was_unschedulable=earlier == "Unschedulable",
+            )
         if transition.kind is MilestoneKind.NODE_SELECTED and decision:
             self._early_choices.add(decision.event)
             return _read_attempt(cluster, decision)
+        if (
+            transition.kind is MilestoneKind.SCALED
+            and decision
+            and decision.event > cluster.trace.begins
+        ):
+            detail = cluster.trace[decision.event - 1].detail
+            return Obj(reads_usage=get(detail, READING_KEY, "metric") in ("cpu", "memory"))
         if pod["kind"] == "Pod" and write.old is None and not is_static(pod):
             return Obj(has_node=bool(get(pod, "spec", "nodeName")))
         return EMPTY

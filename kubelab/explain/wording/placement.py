@@ -12,6 +12,7 @@ from kubelab.explain.wording.scheduling import PREFERENCES, group_rejections
 from kubelab.sim.interface.plurals import join_names
 
 # The Score plugins that act on every pod. They are named only if nothing else decided.
+NOT_READY_TAINT = "node.kubernetes.io/not-ready"
 ROUTINE_SCORES = (
     "NodeResourcesFit",
     "NodeResourcesBalancedAllocation",
@@ -67,6 +68,7 @@ def _find_decisive_score(attempt: Record) -> str:
 
 def _describe_taints(attempts: list[Record]) -> str:
     for attempt in attempts:
-        if taints := attempt.get("tolerated"):
+        # Every pod tolerates this for a while, and a new node has it for a moment.
+        if taints := [one for one in attempt.get("tolerated", ()) if one != NOT_READY_TAINT]:
             return f"A toleration allows {attempt['node']} despite its taint {join_names(taints)}"
     return ""

@@ -9,6 +9,8 @@ from kubelab.api.client.reasons import REASONS, fill_decision
 from kubelab.explain.health.refusals import describe_refusal
 from kubelab.explain.readers.field_changes import describe_changes
 from kubelab.explain.readers.milestone_kinds import (
+    DECISION,
+    DETAIL,
     ESSENTIAL,
     NETWORK,
     SERVER_EFFECTS,
@@ -207,6 +209,14 @@ def describe_repeats(
     return _write_round_title(groups, known, begun), why, lead
 
 
+def list_consequences(milestones: Sequence[Milestone], known: Container[object]) -> list[str]:
+    """Return a clause for each repeated step besides the rescales, decisions first."""
+    groups = _group_by_key(one for one in milestones if one.kind is not MilestoneKind.SCALED)
+    groups = [one for one in _sort(groups) if one[0].importance > DETAIL]
+    groups.sort(key=lambda group: group[0].importance < DECISION)
+    return [_write_repeat(group, known) for group in groups]
+
+
 def _check_known(milestones: Iterable[Milestone], known: Container[object]) -> list[bool]:
     return [(one.step, one.subject) in known for one in milestones]
 
@@ -236,7 +246,9 @@ def _write_round(groups: list[Group], known: Container[object]) -> tuple[str, li
     clauses = [(group, _write_repeat(group, known)) for group in _sort(groups)]
     while len(clauses) > 2 and sum(len(text) for _, text in clauses) > MAX_REASON_LENGTH:
         least = min(clauses, key=lambda clause: clause[0][0].importance)
-        clauses.remove(least if least[0][0].importance < ESSENTIAL else clauses[-2])
+        # Otherwise, the round keeps its beginning, its result and its decisions.
+        routine = [one for one in clauses[:-1] if one[0][0].importance < DECISION] or clauses[:-1]
+        clauses.remove(least if least[0][0].importance < ESSENTIAL else routine[-1])
     return join_sentences(text for _, text in clauses), [group for group, _ in clauses]
 
 

@@ -16,7 +16,7 @@ from typing import NamedTuple
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get, key_of
 from kubelab.explain.chapters.chapter import CHANGE, CHAPTER, ENDING, STEP, Chapter
-from kubelab.explain.chapters.outline import ROOMY_CHAPTERS
+from kubelab.explain.chapters.shortening import ROOMY_CHAPTERS
 from kubelab.explain.index import index_of
 from kubelab.explain.past import find_object
 from kubelab.explain.readers.milestone_kinds import MilestoneKind

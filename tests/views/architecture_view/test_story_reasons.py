@@ -75,7 +75,7 @@ def test_a_failed_job_shows_its_indexes_and_counts_failures_since_a_success():
 @pytest.mark.slow
 def test_a_repeat_creates_a_pod_before_it_is_ready():
     told = tell(prepare(app("web", cpu="150m")), "kubectl autoscale deploy web --cpu=60% --max=4")
-    assert re.search("same steps repeat.*creates 1 more pod.*2 more pods of web Ready", told)
+    assert re.search("scales Deployment web.*creates 1 more pod.*2 more pods of web Ready", told)
 
 
 @pytest.mark.slow

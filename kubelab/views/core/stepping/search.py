@@ -11,7 +11,8 @@ from contextlib import AbstractContextManager, nullcontext
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.chapters.chapter import CHAPTER, ENDING, REPEAT, WAIT, Chapter, Position
-from kubelab.explain.chapters.outline import MAX_CHAPTERS, WAVE_GAP_NS
+from kubelab.explain.chapters.outline import WAVE_GAP_NS
+from kubelab.explain.chapters.shortening import MAX_CHAPTERS
 from kubelab.explain.records.waits import DEADLINE, EVICTION, MIN_WAIT_NS, Wait, list_pending_waits
 from kubelab.explain.story import Story, get_story
 from kubelab.sim.kernel import SECOND

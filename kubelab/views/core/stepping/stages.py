@@ -10,7 +10,7 @@ from itertools import takewhile
 from typing import NamedTuple
 
 from kubelab.explain.chapters.chapter import CHANGE, Chapter
-from kubelab.explain.chapters.outline import MAX_CHAPTERS
+from kubelab.explain.chapters.shortening import MAX_CHAPTERS
 from kubelab.explain.readers.milestone_kinds import REPEATS
 from kubelab.sim.kernel import Event
 from kubelab.sim.trace import Trace

@@ -259,7 +259,7 @@ def _draw_nodes(picture: Picture, chart: Chart, scaler: Frame) -> None:
 
 
 def _draw_checks(picture: Picture, top: Chart, bottom: Chart, scaler: Frame) -> None:
-    """Give each check a column that can be clicked, and mark the one whose words are below."""
+    """Give each check a column that can be clicked."""
     focus, h = scaler["focus"], bottom.y + bottom.h - top.y
     w = min(max(PERIOD_SECONDS / top.span * top.w, MIN_CHECK_WIDTH), 24)
     columns: dict[int, Frame] = {}
@@ -268,8 +268,6 @@ def _draw_checks(picture: Picture, top: Chart, bottom: Chart, scaler: Frame) -> 
         columns[slot] = max(check, columns.get(slot, check), key=lambda one: _rank(one, focus))
     for check in columns.values():
         body = draw_rect(0, 0, w, h, radius=0).replace("<rect", '<rect pointer-events="all"')
-        if check["event"] == focus["event"]:
-            body += draw_line(w / 2, 0, w / 2, h, stroke=f"deep-{ADVICE}", width=1)
         outcome = "failed" if check["desired"] is None else plural(check["desired"], "pod")
         label = f"Check at {format_elapsed_time(check['time'])}: {outcome}"
         x, event = top.x + top.time_to_x(check["time"]) - w / 2, check["event"]
@@ -306,7 +304,7 @@ def _draw_calculation(picture: Picture, y: float, data: Frame) -> None:
     lines = 7 if w < STACK_BELOW else 3
     still, h = diagram.draw_paragraph(0, 14, text, w, max_lines=lines)
     hint = ""
-    if check and h <= 17 * (lines - 1):
+    if check and check == data["autoscaler"]["last"] and h <= 17 * (lines - 1):
         hint = draw_label(0, 14 + h, "Click a check for its steps.", w, size=12, fill="muted")
     facts, h = (constant(text),), h + 17 * bool(hint)
     picture.put("calculation", 0, y, w, h, still + hint, label=text, facts=facts, still=still)

@@ -54,6 +54,8 @@ class Draft(TypedDict):
     # When the preview begins on the time axis, and how long it runs.
     start: float
     seconds: float
+    # The length of a period that includes both the picture before it and the preview.
+    last: int
     ending: Caption
 
 
@@ -160,6 +162,7 @@ def list_controls(view: View, data: Mapping[str, Any]) -> list[Control]:
         # The cluster runs as long as the fork has, so that it arrives at the same picture.
         apply = Control("apply", "Apply", run=draft["commands"], seconds=draft["seconds"])
         apply.style, apply.width, apply.at = "primary", APPLY_WIDTH, ("autoscaler", -12, 3)
+        apply.then = lambda shown, _: shown.change(last=draft["last"]).now()
         controls.append(apply)
     return controls
 
@@ -195,13 +198,13 @@ def _preview(
     cluster = view.cluster.fork(view.cursor.event) if view.is_past else view.cluster
     commands, start_ns = sliders.build_commands(edits), cluster.world.now
     rehearsal = rehearse(cluster, commands)
+    seconds = (rehearsal.fork.world.now - start_ns) / SECOND
     draft = Draft(
         edits=edits,
         commands=commands,
         start=ns_to_view_time(cluster, start_ns),
-        seconds=(rehearsal.fork.world.now - start_ns) / SECOND,
+        seconds=seconds,
+        last=view.options["last"] + math.ceil(seconds),
         ending=rehearsal.describe_ending(),
     )
-    # The period grows, so that the preview continues the picture instead of replacing it.
-    last = view.options["last"] + math.ceil(draft["seconds"])
-    view.show_preview(rehearsal.fork, commands, last=last, draft=draft)
+    view.show_preview(rehearsal.fork, commands, last=draft["last"], draft=draft)

@@ -18,19 +18,25 @@ from kubelab.views.load_view.clock import format_elapsed_time
 
 WINDOW = "stabilization window"
 MAX_LISTED_SIZES = 8
-# The second line of a headline has room for about this many characters.
-MAX_REASON_LENGTH = 190
+# A headline whose second line is longer than this is set in smaller type.
+MAX_REASON_LENGTH = 108
 # A new size is stored within this many seconds of its check.
 WRITE_SECONDS = 1
 
 
 def summarize_period(data: Frame) -> Caption:
     """Say what the autoscaler has done, or else how the requests have fared."""
-    if draft := data.get("draft"):
-        title, why, is_failure = draft["ending"]
-        return Caption(f"Preview: {title}", why, is_failure)
-    if "autoscaler" in data:
+    if "autoscaler" not in data:
+        return _summarize_requests(data)
+    if not (draft := data.get("draft")):
         return _summarize_autoscaler(data)
+    # The user can step through a preview, whose ending is true of its last moment only.
+    is_at_ending = abs(data["autoscaler"]["now"] - draft["start"] - draft["seconds"]) < 1
+    title, why, is_failure = draft["ending"] if is_at_ending else _summarize_autoscaler(data)
+    return Caption(f"Preview: {title}", why, is_failure)
+
+
+def _summarize_requests(data: Frame) -> Caption:
     totals, period = data["totals"], _format_seconds(data["columns"][-1]["to"] - data["start"])
     age = f"The results ended {_format_seconds(data['age'])} ago." if "age" in data else ""
     if not totals["requests"]:
@@ -136,14 +142,14 @@ def _iter_facts(data: Frame) -> Iterator[str]:
         yield f"It calls for {last['proposed']}, but its maximum is {last['desired']}"
     longest = max(list_held_stretches(scaler), key=measure_stretch, default=None)
     if last["is_stabilized"]:
-        yield f"It now calls for {last['proposed']}, but its {WINDOW} still holds {last['recent']}"
+        yield f"It calls for {last['proposed']}, but its {WINDOW} still holds {last['recent']}"
     elif longest and measure_stretch(longest) > 2 * PERIOD_SECONDS:
         pods, time = plural(longest[0]["desired"], "pod"), _format_seconds(measure_stretch(longest))
         yield f"Its {WINDOW} kept {pods} for {time}"
+    yield from _iter_requests(data)
     if metric:
         name = "CPU" if metric["label"] == "CPU" else f"The metric {metric['label']}"
         yield f"{name} peaked at {metric['peak']}, and the target is {metric['target']}"
-    yield from _iter_requests(data)
     nodes = [count for _, count in scaler["nodes"]]
     if len(set(nodes)) > 1:
         yield f"The cluster had between {min(nodes)} and {max(nodes)} Ready nodes"

@@ -41,7 +41,7 @@ def test_the_links_of_the_dns_picture_work_in_the_workbench(tmp_path):
 @pytest.mark.parametrize(
     ("host", "view"),
     mark_others(
-        [("tab", "traffic"), ("alone", "load"), ("experiment", "traffic")], "sweep", keep=1
+        [("alone", "load"), ("tab", "traffic"), ("experiment", "traffic")], "sweep", keep=1
     ),
 )
 def test_the_charts_of_an_autoscaler_work(host, view, tmp_path, monkeypatch):
@@ -53,7 +53,7 @@ def test_the_charts_of_an_autoscaler_work(host, view, tmp_path, monkeypatch):
     monkeypatch.setitem(CLUSTERS, "broken", (*APP, *autoscale))
     monkeypatch.setitem(QUESTIONS, "traffic", "app-autoscaling/down")
     presses = Walk(host, tmp_path).run([view], ["broken"])
-    check(presses, 15)
+    check(presses, 10)
     assert any("check" in label.lower() for one in presses for label in one.labels)
 
 

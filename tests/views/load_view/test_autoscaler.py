@@ -72,7 +72,7 @@ def test_step_goes_from_check_to_check_without_a_load(held):
 
 def test_a_preview_leaves_the_cluster_alone_and_apply_arrives_at_its_picture(held):
     c = held.fork()
-    view, size = views.load(c), len(c.trace)
+    view, size = views.load(c, last=120), len(c.trace)
     preview = view.use("window", "30").use("target", "20").inner
     assert len(c.trace) == size and get_headline(preview).startswith("Preview: ")
     assert get_size(preview.cluster) < get_size(c)

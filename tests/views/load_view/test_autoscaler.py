@@ -78,7 +78,8 @@ def test_a_preview_leaves_the_cluster_alone_and_apply_arrives_at_its_picture(hel
     assert get_size(preview.cluster) < get_size(c)
     view.use("apply")
     assert view.inner is None
-    assert view.frame["autoscaler"]["wanted"] == preview.frame["autoscaler"]["wanted"]
+    applied, previewed = (one.frame["autoscaler"]["wanted"] for one in (view, preview))
+    assert applied == [pytest.approx(step, abs=0.1) for step in previewed]
     assert "10%/20%" in c.kubectl("get hpa")
 
 

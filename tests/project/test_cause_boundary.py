@@ -10,6 +10,8 @@ SOURCES = {path.relative_to(VIEWS).as_posix(): path.read_text() for path in VIEW
 HIDERS = {
     "api_server_view/choice.py": "the requests of controllers and apps",
     "api_server_view/frame.py": "the object that has refused a request",
+    "architecture_view/facts/node_groups.py": "why a node stays, or none is added",
+    "architecture_view/facts/static_pods.py": "the manifests, and an expired certificate",
     "controllers_view/cast.py": "what a row waits for",
     "core/controls/dispatch.py": "previews",
     "core/inspection/credits.py": "the authors of the setup",

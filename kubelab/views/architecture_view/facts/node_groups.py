@@ -9,6 +9,7 @@ from kubelab.api.objects import Obj
 from kubelab.explain.apps.node_groups import describe_no_scale_up, find_scan, list_labels
 from kubelab.views.architecture_view.facts.story_state import StoryState
 from kubelab.views.core.frames.words import plural
+from kubelab.views.core.spoilers import hides_drawings
 
 
 class NodeGroups(TypedDict):
@@ -40,7 +41,7 @@ def describe_node_groups(
     pending = next(filter(None, map(scan.list_pod_causes, pods)), [])
     if story.ending and story.ending.node_scaling:
         kept |= dict(story.ending.node_scaling.kept)
-    if cluster.history.hides_causes:
+    if hides_drawings(cluster):
         kept, pending = {}, []
     # The card has room for one group: the one that cannot grow, or else the largest.
     blamed = pending[0].values.get("group") if pending else ""

@@ -12,6 +12,7 @@ from kubelab.views.architecture_view.facts.pod_rows import PodRow
 from kubelab.views.architecture_view.facts.story_state import StoryState
 from kubelab.views.core.drawing.marks import GONE
 from kubelab.views.core.drawing.palette import get_actor
+from kubelab.views.core.spoilers import hides_drawings
 
 SYSTEM = "kube-system/"
 KINDS = (MilestoneKind.STATIC_POD, MilestoneKind.STATIC_POD_STOPPED)
@@ -31,7 +32,7 @@ def add_static_pods(
 ) -> None:
     """Give the nodes that have some a list `static`, with each pod's file, state and version."""
     # In a task, finding the broken manifest is the exercise.
-    if not story.has_begun or story.cluster.history.hides_causes:
+    if not story.has_begun or hides_drawings(story.cluster):
         return
     # A copy of a real cluster has the mirror pods, but not the nodes' files.
     if story.cluster.imported is not None:
@@ -86,7 +87,7 @@ def _describe(key: str, node: PodRow, manifests: NodeManifests, outages: Outages
 
 def list_expired_servers(story: StoryState) -> list[str]:
     """List the API servers whose serving certificate has expired, except in a task."""
-    if story.cluster.history.hides_causes:
+    if hides_drawings(story.cluster):
         return []
     expired = list_expired_certificates(story.cluster, story.cut.end)
     return [get_component("kube-apiserver", node) for node, name in expired if name == "apiserver"]

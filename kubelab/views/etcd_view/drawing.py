@@ -238,7 +238,8 @@ def _draw_omissions(grid: Grid) -> dict[str, str]:
         dots = "".join(
             draw_rect(x + 6 + 5 * at, -1.5, 3, 3, radius=1.5, fill="muted") for at in range(3)
         )
-        for row in {one["row"] for one in grid.history["cells"] if start <= one["column"] < end}:
+        folded = (one["row"] for one in grid.history["cells"] if start <= one["column"] < end)
+        for row in dict.fromkeys(folded):
             marks[row] = marks.get(row, "") + dots
     return marks
 

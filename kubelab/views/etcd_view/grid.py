@@ -177,7 +177,7 @@ class Grid:
         shown = {last, *[at for at in self.history["wanted"] if at != last][:1]}
         # On a phone, the write and its nearest link get narrower to make room for more pagers.
         lack = min(self._measure_rest(widths, shown), 0) / len(shown)
-        for at in shown:
+        for at in sorted(shown):
             widths[at] += lack
         for columns in (self.history["wanted"], sorted(everything, key=lambda at: abs(at - last))):
             for at in columns:

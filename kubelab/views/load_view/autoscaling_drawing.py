@@ -32,6 +32,8 @@ from kubelab.views.load_view.summary import list_held_stretches, measure_stretch
 
 # The height of each chart. Without a load, the others share the room of the first one.
 HEIGHTS = {"requests": 30, "metric": 42, "pods": 66, "nodes": 18}
+# For a class, the calculation is set larger, in room that these charts give up.
+LARGE_SIZE, LARGE_HEIGHTS = 17, HEIGHTS | {"metric": 34, "pods": 62}
 LEFT, RIGHT, GAP = 126, 58, 5
 # The narrowest check that can be clicked. Of checks that are closer, the rescales come first.
 MIN_CHECK_WIDTH = 6
@@ -43,7 +45,8 @@ def draw(data: Frame, width: float) -> Picture:
     picture, scaler = diagram.draw_empty_picture("", width), data["autoscaler"]
     y = drawing.draw_clients(picture, data) + 3
     y = _draw_card(picture, y, data) + 20
-    heights = {name: h for name, h in HEIGHTS.items() if data["columns"] or name != "requests"}
+    heights = LARGE_HEIGHTS if "has_large_text" in data else HEIGHTS
+    heights = {name: h for name, h in heights.items() if data["columns"] or name != "requests"}
     spare = 0 if data["columns"] else HEIGHTS["requests"] / 2
     charts = {}
     for name, h in heights.items():
@@ -302,9 +305,15 @@ def _draw_calculation(picture: Picture, y: float, data: Frame) -> None:
     if caveats := drawing.describe_caveats(data):
         text += f" {to_upper(caveats.removesuffix('; '))}."
     lines = 7 if w < STACK_BELOW else 3
-    still, h = diagram.draw_paragraph(0, 14, text, w, max_lines=lines)
+    size = LARGE_SIZE if "has_large_text" in data else 13
+    still, h = diagram.draw_paragraph(0, size + 1, text, w, max_lines=lines, size=size)
     hint = ""
-    if check and check == data["autoscaler"]["last"] and h <= 17 * (lines - 1):
+    if (
+        size < LARGE_SIZE
+        and check
+        and check == data["autoscaler"]["last"]
+        and h <= 17 * (lines - 1)
+    ):
         hint = draw_label(0, 14 + h, "Click a check for its steps.", w, size=12, fill="muted")
     facts, h = (constant(text),), h + 17 * bool(hint)
     picture.put("calculation", 0, y, w, h, still + hint, label=text, facts=facts, still=still)

@@ -162,7 +162,7 @@ def list_controls(view: View, data: Mapping[str, Any]) -> list[Control]:
         # The cluster runs as long as the fork has, so that it arrives at the same picture.
         apply = Control("apply", "Apply", run=draft["commands"], seconds=draft["seconds"])
         apply.style, apply.width, apply.at = "primary", APPLY_WIDTH, ("autoscaler", -12, 3)
-        apply.then = lambda shown, _: shown.change(last=draft["last"]).now()
+        apply.then = partial(_show_period, draft["last"])
         controls.append(apply)
     return controls
 
@@ -181,6 +181,10 @@ def _place(width: float) -> list[tuple[float, float, float]]:
         return [(12, 32, width - 24), (12, 60, width - 24)]
     room = (width - 276 - APPLY_WIDTH - 40) / 2
     return [(276, 3, room), (276 + room + 16, 3, room)]
+
+
+def _show_period(last: int, view: View, _: int) -> None:
+    view.change(last=last).now()
 
 
 def _build_change(sliders: Sliders, name: str, text: str) -> list[str]:

@@ -101,9 +101,9 @@ def list_rescales(scaler: Frame) -> list[tuple[int, int]]:
 def _describe_sizes(scaler: Frame) -> str:
     app, rescales = scaler["app"], list_rescales(scaler)
     if not rescales:
-        sizes = {size for _, size in scaler["wanted"]}
-        is_constant = len(sizes) == 1
-        return f"kept {app} at {plural(sizes.pop(), 'pod')}" if is_constant else f"left {app} alone"
+        sizes = [size for _, size in scaler["wanted"]]
+        is_constant = sizes and min(sizes) == max(sizes)
+        return f"kept {app} at {plural(sizes[0], 'pod')}" if is_constant else f"left {app} alone"
     runs: list[list[int]] = []
     for before, after in rescales:
         if not runs or runs[-1][-1] != before:
@@ -151,7 +151,7 @@ def _iter_facts(data: Frame) -> Iterator[str]:
         name = "CPU" if metric["label"] == "CPU" else f"The metric {metric['label']}"
         yield f"{name} peaked at {metric['peak']}, and the target is {metric['target']}"
     nodes = [count for _, count in scaler["nodes"]]
-    if len(set(nodes)) > 1:
+    if min(nodes) < max(nodes):
         yield f"The cluster had between {min(nodes)} and {max(nodes)} Ready nodes"
 
 
@@ -160,6 +160,6 @@ def _iter_requests(data: Frame) -> Iterator[str]:
     if totals and totals["errors"]:
         last = format_elapsed_time(totals["last_error"])
         requests = plural(totals["requests"], "request")
-        yield f"{totals['errors']:,} of {requests} failed, the last at {last}"
+        yield f"Of {requests}, {totals['errors']:,} failed, the last at {last}"
     elif totals and totals["requests"]:
         yield "No request failed"

@@ -7,6 +7,7 @@ import pytest
 from kubelab import Cluster, views
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls.journal import get_journal
+from kubelab.views.core.drawing.picture import HEIGHT
 from tests.addons.load.apps import URL, deploy
 from tests.support.boots import fork_settled
 from tests.views.truth import Audit
@@ -179,3 +180,12 @@ def test_an_opened_cluster_begins_its_charts_anew(held, tmp_path):
     assert get_headline(views.load(c))
     c.run(40)
     assert "kept web at 3 pods" in get_headline(views.load(c))
+
+
+def test_a_class_gets_the_whole_calculation_in_large_type(held):
+    view = views.load(held)
+    view.resize(930, has_large_text=True)
+    picture = view.picture()
+    calculation = picture.piece("calculation")
+    assert 'font-size="17"' in calculation.body and "…" not in calculation.body
+    assert picture.height <= HEIGHT

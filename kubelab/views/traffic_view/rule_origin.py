@@ -321,4 +321,5 @@ def describe_rule_origin(origin: RuleOrigin, hint: str) -> Words:
         tables=tuple(one for one in tables if one.rows),
         result=result._replace(why=join_sentences(result.why, hint)),
         shows_state=True,
+        hint=hint,
     )

@@ -63,6 +63,7 @@ def choose_headline(
         chosen = _add_breakage(view, clicked, breakage)
     elif view.cursor.shows != STEP:
         chosen = headline.describe_moment(view, words)
+        chosen = chosen.add(words.hint if view.cursor.is_ending and not breakage else "")
     elif account := _find_account_of_later_story(view, breakage):
         chosen = _replace_old_step(view, words, account, breakage)
     else:

@@ -25,10 +25,10 @@ def texts(path):
 @pytest.mark.parametrize("kind", ["architecture", "etcd", "scheduler", "timeline"])
 def test_a_frame_is_saved_with_its_caption(cluster, kind, tmp_path):
     view = getattr(views, kind)(cluster).back(2)
-    sentence = view.state()["head"]["sentence"]["what"]
-    assert sentence in texts(views.save_frame(view, tmp_path / "a.svg"))
+    sentence = view.state()["head"]["sentence"]
+    assert sentence["text"] in texts(views.save_frame(view, tmp_path / "a.svg"))
     bare = views.save_frame(view, tmp_path / "b.SVG", caption=False, theme="dark")
-    assert sentence not in texts(bare)
+    assert sentence["what"].removesuffix(".") not in texts(bare)
     assert DARK["paper"] in bare.read_text("utf-8")
 
 

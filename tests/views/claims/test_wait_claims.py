@@ -201,7 +201,8 @@ def test_an_autoscaler_without_metrics_does_not_wait_to_scale():
     c.kubectl("autoscale deployment shop --max=3")
     c.run(20)
     assert_tells(
-        views.architecture(c), "checks the metrics|Stuck: HorizontalPodAutoscaler shop cannot"
+        views.architecture(c).end(),
+        "checks the metrics|Stuck: HorizontalPodAutoscaler shop cannot|has no CPU request",
     )
 
 

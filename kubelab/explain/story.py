@@ -38,7 +38,7 @@ from kubelab.explain.records.actions import REQUEST_VERBS, get_action_log, has_c
 from kubelab.explain.records.hold_reasons import Telling
 from kubelab.explain.records.holds import get_reason, list_hold_changes
 from kubelab.explain.records.invocations import is_same_invocation
-from kubelab.explain.records.load_changes import find_last_change, list_varying_loads
+from kubelab.explain.records.load_changes import Span, find_span, list_varying_loads
 from kubelab.explain.records.outages import Outages
 from kubelab.explain.records.waits import MIN_WAIT_NS, Wait
 from kubelab.explain.records.writers import find_event_subject
@@ -95,8 +95,8 @@ class Story:
         self._outlook, self._looked_at, self._extensions = Outlook(), (-1, -1), 0
         # The latest event that may have fixed an earlier failure: the action, or a node's change.
         self._possible_fix = start
-        # The time of each varying load's last change, by the event that set its rate.
-        self._load_changes: dict[int | None, int] = {}
+        # How long each varying load is followed, by the event that set its rate.
+        self._load_spans: dict[int | None, Span] = {}
         # The end of the latest timer that the story has waited for.
         self._awaited_ns = 0
         # The time of the latest milestone.
@@ -307,6 +307,17 @@ class Story:
             patience = max(patience, world.now + WAVE_GAP_NS)
         if world.now < patience and idle.has_work_before(world, patience):
             return None
+        spans = self._list_load_spans(cluster)
+        loaded_ns = max((one.until_ns + REACTION_NS for one in spans), default=0)
+        began_ns = trace[self.start - 1].ns if spans else 0
+        # An autoscaler would follow a load that never settles forever.
+        limits = [
+            max(one.limit_ns, loaded_ns, began_ns + 2 * REACTION_NS)
+            for one in spans
+            if one.limit_ns
+        ]
+        if limits and world.now >= max(limits):
+            return self._build_ending(cluster, self.list_waits(cluster), Outlook())
         # A timer that was set again without any result will not bring the story any further.
         awaited = [
             wait
@@ -324,26 +335,26 @@ class Story:
         if self.reader.has_fault and world.now < self.wave_ends_ns and world.next_time():
             # The next action would otherwise come at the same moment, and join this story.
             return None
-        if world.now < max(find_reload_deadline(cluster, self), self._find_load_deadline(cluster)):
+        if world.now < max(find_reload_deadline(cluster, self), loaded_ns):
             return None
         outlook = self._look_ahead(cluster)
         if world.now < outlook.news_ns:
             return None
         return self._build_ending(cluster, self.list_waits(cluster), outlook)
 
-    def _find_load_deadline(self, cluster: ClusterLike) -> int:
-        """Return the time by which the changes of the story's loads have taken effect, or 0.
+    def _list_load_spans(self, cluster: ClusterLike) -> list[Span]:
+        """Return how long to follow each varying load that the story has set, or has an HPA for.
 
         No fork may run a rate function, so the story watches the cluster itself until then.
         """
-        deadline_ns = 0
+        spans = []
         for load in list_varying_loads(cluster.world):
             written = (one.subject.kind for one in self.milestones if one.is_user)
             if (load.cause or 0) >= self.start or AUTOSCALER in written:
-                if load.cause not in self._load_changes:
-                    self._load_changes[load.cause] = find_last_change(cluster.world, load)
-                deadline_ns = max(deadline_ns, self._load_changes[load.cause] + REACTION_NS)
-        return deadline_ns
+                if load.cause not in self._load_spans:
+                    self._load_spans[load.cause] = find_span(cluster.world, load)
+                spans.append(self._load_spans[load.cause])
+        return spans
 
     def _look_ahead(self, cluster: ClusterLike) -> Outlook:
         """Return what a fork shows, which is reused until something new happens."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.sim.kernel import SECOND, World
 
@@ -15,8 +15,15 @@ HORIZON_SECONDS, INTERVAL_SECONDS = 1800, 5
 MAX_SETTLING_SECONDS = 1200
 # So is one that sends more requests than this before its last change, as a ramp without end does.
 MAX_REQUESTS = 1_000_000
-# Such a load is followed for this long after its first change.
-ENDLESS_SECONDS = 120
+# The bounds on how long such a load is followed after its first change.
+MIN_ENDLESS_SECONDS, MAX_ENDLESS_SECONDS = 120, 540
+
+
+class Span(NamedTuple):
+    """Until when a story follows a load's changes, and when it gives up, or 0 if it need not."""
+
+    until_ns: int
+    limit_ns: int = 0
 
 
 def list_varying_loads(world: World) -> list[Load]:
@@ -24,15 +31,16 @@ def list_varying_loads(world: World) -> list[Load]:
     return [load for load in loads.values() if load.is_running and callable(load.spec.rps)]
 
 
-def find_last_change(world: World, load: Load) -> int:
-    """Return the time until which a story has to follow a load to see its changes."""
+def find_span(world: World, load: Load) -> Span:
     rates = _sample_rates(load)
     changes = [at for at in range(1, len(rates)) if rates[at] != rates[at - 1]] or [0]
     seconds = changes[-1] * INTERVAL_SECONDS
     requests = sum(rates[: changes[-1]]) * INTERVAL_SECONDS
-    if seconds > MAX_SETTLING_SECONDS or requests > MAX_REQUESTS:
-        seconds = min(seconds, changes[0] * INTERVAL_SECONDS + ENDLESS_SECONDS)
-    return world.epoch + round((load.since + seconds) * SECOND)
+    start_ns = world.epoch + round(load.since * SECOND)
+    if (seconds <= MAX_SETTLING_SECONDS and requests <= MAX_REQUESTS) or len(changes) == 1:
+        return Span(start_ns + seconds * SECOND)
+    first_ns = start_ns + changes[0] * INTERVAL_SECONDS * SECOND
+    return Span(first_ns + MIN_ENDLESS_SECONDS * SECOND, first_ns + MAX_ENDLESS_SECONDS * SECOND)
 
 
 def _sample_rates(load: Load) -> list[float]:

@@ -6,6 +6,7 @@ import pytest
 
 from kubelab import Cluster
 from kubelab.addons.ingress.nginx import MANIFEST
+from kubelab.explain.wording.titles import list_consequences
 from tests.views.architecture_view.deciders import SCRATCH, Page, app, apply, play, prepare, press
 
 
@@ -74,8 +75,13 @@ def test_a_failed_job_shows_its_indexes_and_counts_failures_since_a_success():
 
 @pytest.mark.slow
 def test_a_repeat_creates_a_pod_before_it_is_ready():
-    told = tell(prepare(app("web", cpu="150m")), "kubectl autoscale deploy web --cpu=60% --max=4")
-    assert re.search("scales Deployment web.*creates 1 more pod.*2 more pods of web Ready", told)
+    line = "kubectl autoscale deploy web --cpu=60% --max=4"
+    view, _ = play(prepare(app("web", cpu="150m")), line)
+    repeat = next(one for one in view.chapters if one.kind == "repeat")
+    assert re.search("web up to 4.*creates 1 more pod", f"{repeat.title} {repeat.why}")
+    # The chapter has room for only the first of these clauses.
+    clauses = " ".join(list_consequences(repeat.milestones, ()))
+    assert re.search("creates 1 more pod.*2 more pods of web Ready", clauses)
 
 
 @pytest.mark.slow

@@ -709,7 +709,15 @@ def give_account(view: View, cursor: Cursor) -> Account:
     pod = pod or choose_pod(cluster, cursor)
     if not pod:
         pod = next(iter(lives.rank_pods(cluster.at(event=event), Outages(cluster, event))), "")
-    return describe_pod(cluster, str(pod), event) if pod else Account("No kubelet has a pod to run")
+    if not pod:
+        return Account("No kubelet has a pod to run")
+    stored = find_object(cluster.at(event=event), "Pod", str(pod))
+    if cursor.chapter is None and (node := get(stored, "spec", "nodeName")):
+        # A pod's status does not show that its kubelet has only just stopped.
+        is_well = Problems(cluster, event).find(Subject("Pod", str(pod))) is None
+        if is_well and (outage := describe_node(cluster, event, node)):
+            return Account(outage, is_failure=True)
+    return describe_pod(cluster, str(pod), event)
 
 
 def choose_pod(cluster: ClusterLike, cursor: Cursor) -> str:

@@ -85,7 +85,8 @@ def test_stopped_parts_and_empty_services_need_attention() -> None:
     said = [row["text"] for row in views.dashboard(cluster).frame["attention"]]
     assert said == [
         "the scheduler is stopped",
-        "Service web has no endpoints, because no pod matches app=wbe",
+        "Service web has no endpoints, because no pod matches app=wbe. "
+        "Service web selects app=wbe, and the pods of Deployment web have app=web",
     ]
 
 

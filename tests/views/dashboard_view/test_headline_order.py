@@ -17,7 +17,7 @@ RESULTS = {
     "kubectl create deployment web --image=nginx": "The API server refuse",
     APPLY: "Nothing was written",
     f"ssh node-1 curl -s {ADDRESS}": "gets HTTP 200",
-    "curl web": "The request to web fails",
+    "curl web": "web is not found, because the names of Services resolve only in pods",
     "kubectl delete pod nosuch": "The API server refuse",
     "kubectl scale deployment nosuch --replicas=2": "Nothing was written",
     "kubectl get pods --as=bob": "The API server refuse",

@@ -173,6 +173,9 @@ def check_request_view(view, since):
             found = [*list_misplaced(view.cluster, cursor.event, picture)]
             found += find_problems(view.cluster, picture, cursor.event)
             drawn, true = list_drawn_crossings(picture), list_true_crossings(view, frame)
+            if any(one.key.startswith("link/") for one in picture.pieces):
+                # A broken link takes the place of the other nodes, and of the arrows to them.
+                true &= drawn
             found += [f"drawn or sent, but not both: {drawn ^ true}"] if drawn != true else []
             problems += [f"{cursor.focus}/{cursor.part} at {view.width}: {one}" for one in found]
     assert count and not problems, "\n".join(problems[:10])

@@ -212,7 +212,10 @@ def _explain_query(record: LookupRecord, meaning: Meaning, query: Query) -> Caus
             )
         outside = services.explain_outside(record, meaning, query)
         if query.rcode == "NXDOMAIN" and (meaning.is_internal or not services.is_public(record)):
-            return Cause(Decider.NAME_SERVER, "the name server does not know it", setting, query)
+            title = "the name server does not know it"
+            if meaning.homes and not (setting or record.namespace or record.present):
+                title = "the names of Services resolve only in pods"
+            return Cause(Decider.NAME_SERVER, title, setting, query)
         return outside if query.rcode == "NXDOMAIN" else _explain_record_type(record, query)
     if query.records:
         return _explain_useless_answer(record, query)

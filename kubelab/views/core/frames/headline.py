@@ -210,6 +210,8 @@ def _find_account(view: View, chapter: Chapter | None) -> Account | None:
         if not view.position.shows_response:
             # That a line has written nothing, or has rewound, is true of every component.
             return None
+    elif outage := _find_own_outage(view):
+        return outage
     elif cursor.shows == STEP or (cursor.shows == CHAPTER and chapter):
         return component.aside(view) if component.aside else None
     if not _is_at_ending(view, chapter):
@@ -220,6 +222,18 @@ def _find_account(view: View, chapter: Chapter | None) -> Account | None:
             return None
     account = projection.find_account(view, cursor._replace(chapter=chapter, shows=STATE))
     return account or (component.aside(view) if component.aside else None)
+
+
+def _find_own_outage(view: View) -> Account | None:
+    """Say that a view's component does not work, if the view has opened on some other chapter."""
+    cursor, cluster = view.cursor, view.cluster
+    if cursor.shows != CHAPTER or view.player.has_moved or not view.is_present:
+        return None
+    # In a task, finding a component that does not work is the learner's job.
+    if get_journal(cluster).is_task or cluster.history.followed:
+        return None
+    account = projection.find_account(view, cursor._replace(chapter=None, shows=STATE))
+    return account if account and account.is_failure and not account.events else None
 
 
 def lead_with(account: Account, story: Headline) -> Headline:

@@ -9,7 +9,6 @@ from kubelab.api.objects import key_of
 from kubelab.etcd import EtcdCluster
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.playing.stage import Stage
-from kubelab.views.core.inspection import authors
 from tests.support.boots import fork_settled
 from tests.support.page import Page
 from tests.support.yaml_panel import Panel, open_panel
@@ -308,7 +307,7 @@ def test_a_custom_resource_and_the_learners_own_controller(c):
 
 
 def test_a_history_that_is_too_long_is_not_guessed(c, monkeypatch):
-    monkeypatch.setattr(authors, "MAX_TRACED_VERSIONS", 2)
+    monkeypatch.setattr("kubelab.explain.records.versions.MAX_TRACED_VERSIONS", 2)
     panel = open_panel(run(c, "label deployment web a=1", "label deployment web b=2"), *WEB)
     assert panel.name_author("metadata", "labels", "a") == "Already there"
     assert panel.name_author("metadata", "labels", "b") == "You"

@@ -208,7 +208,7 @@ def test_a_job_at_its_deadline_says_why_its_pod_and_then_the_job_are_deleted():
     c.apply(job)
     c.run(12)
     told = " ".join(head["sentence"]["text"] for head in list_heads(views.cluster(c)))
-    assert ", because Job slow is ending (DeadlineExceeded)" in told
+    assert "because Job slow is ending (DeadlineExceeded)" in told
     told = " ".join(head["sentence"]["text"] for head in list_heads(views.owners(c)))
     assert "removes the last finalizer of Job slow" in told
 

@@ -158,7 +158,7 @@ def test_the_etcd_tab_folds_status_reports_and_reaches_the_ending(page):
                 "kubectl -n kube-system scale deploy coredns --replicas=0",
                 "CoreDNS has no pods",
             ),
-            ("etcd", "stop etcd-1", "etcd is stopped"),
+            ("etcd", "stop etcd-1", "No etcd member is running"),
             ("node", "stop kubelet/node-1", "The kubelet on node-1 is stopped"),
         ],
         "sweep",

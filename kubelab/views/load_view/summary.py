@@ -44,10 +44,13 @@ def _summarize_requests(data: Frame) -> Caption:
     requests = plural(totals["requests"], "request")
     if not totals["errors"]:
         return Caption(f"The load completed {requests} in {period}, without an error", age)
-    last = f"The last failure was at {format_elapsed_time(totals['last_error'])}."
     title = f"{totals['errors']:,} of {requests} failed in {period}"
-    is_failing = bool(data["latest"]["errors"]["value"]) and not age
-    return Caption(title, "Requests are still failing." if is_failing else f"{last} {age}".strip())
+    if data["latest"]["errors"]["value"] and not age:
+        return Caption(title, "Requests are still failing.")
+    last = f"The last failure was at {format_elapsed_time(totals['last_error'])}."
+    # Errors also stop when a load sends nothing, so the count tells a recovery from that.
+    latest = plural(data["latest"]["requests"]["value"], "request")
+    return Caption(title, f"{last} {age or f'The load completed {latest} in the latest second.'}")
 
 
 def _format_seconds(seconds: float) -> str:

@@ -12,6 +12,7 @@ import re
 import pytest
 
 from kubelab.views.core.controls import dispatch
+from kubelab.views.load_view.summary import list_held_stretches
 from tests.learn.student_shell import open_shell
 from tests.support.make_outputs import FOLDER, find_notebook
 
@@ -129,7 +130,7 @@ def test_the_errors_stop_five_minutes_before_the_third_replica_returns(reach):
     [
         ("16", "Find the **rollout** marker", "rollout.*refused"),
         ("24", "Find the second **rate** marker", "rate rate"),
-        ("24", "after the second **rate** marker", "rate rate HPA HPA"),
+        ("24", "after the second **rate** marker", "rate rate web: 2 → 4 web: 4 → 8"),
     ],
 )
 def test_a_picture_has_the_labels_that_the_text_names(reach, lesson, quotation, pattern):
@@ -163,6 +164,12 @@ def test_latency_grows_slowly_and_then_steeply(reach):
 
 
 def test_eight_pods_stay_although_two_are_enough(reach):
-    lines = read_lines(reach("24", "Eventually the spike ends"))
-    assert set(lines["needed for the load"]) == {2}
-    assert lines["replicas"][:19] == [8] * 19 and lines["replicas"][-1] == 2
+    assert "In the shaded stretch, two pods would have been enough, but all eight" in read_prose(
+        "24"
+    )
+    view = reach("24", "Eventually the spike ends")
+    scaler = view.frame["autoscaler"]
+    stretch = list_held_stretches(scaler)[-1]
+    assert {one["proposed"] for one in stretch} == {2}
+    assert [one["desired"] for one in stretch] == [8] * 20 and scaler["wanted"][-1][1] == 2
+    assert "stabilization window of 300 s" in read_picture(view)

@@ -7,7 +7,6 @@ from collections.abc import Iterator, Sequence
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.etcd_events import changes_keys
 from kubelab.api.objects import Obj, get
-from kubelab.explain.apps.autoscalers import AUTOSCALER
 from kubelab.explain.past import find_object, split_name
 from kubelab.explain.readers.event_reader import WRITING_VERBS, read_action, read_event
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
@@ -132,7 +131,7 @@ class MilestoneReader:
             return False
         if kind is MilestoneKind.RATE_JUMP:
             # An earlier load goes on by itself, and matters only to a change of its autoscaler.
-            return self.has_load or any(one.kind == AUTOSCALER for one in self._written)
+            return self.has_load or "HorizontalPodAutoscaler" in (one.kind for one in self._written)
         if kind is MilestoneKind.DROPPED:
             # Drops can go on forever, so only the first after a relevant change is news.
             return self.may_drop

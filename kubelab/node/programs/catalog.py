@@ -45,8 +45,9 @@ Files larger than 10 MB from `dd`, `truncate` or `fallocate` have a size, which 
 storage limits, but no contents. So do those from `head -c` on an endless input.
 
 `yes` and `cat /dev/urandom` never exit by themselves. They write up to 10 MiB (`yes`) or 32 MiB
-(a device) for `head` or `dd`, 256 KiB for other commands and 2,000 bytes to a log. Then they say
-so, and only keep the CPU busy. A file that they write grows by 1 GiB every 10 seconds.
+(a device) for `head` or `dd`, 16 KiB for `read`, 256 KiB for other commands and 2,000 bytes to a
+log. Then they say so, and only keep the CPU busy. A file that they write grows by 1 GiB every 10
+seconds.
 """
 
 from __future__ import annotations

@@ -103,7 +103,9 @@ def test_its_output_counts_toward_a_size_limit(ending):
     ("script", "notice"),
     [
         ("yes", "yes keeps running, but writes only 2,000 bytes"),
-        ("yes | tr -d y | tr -d '\\n' | head -c 1", "writes only 10,485,760 bytes"),
+        ("yes | tr -d y | head -c 8M > /dev/null", "writes only 10,485,760 bytes"),
+        ("yes | grep n | head -1", "writes only 262,144 bytes"),
+        ("yes | while read a; do :; done", "writes only 16,384 bytes"),
         ("yes | nl | head -1; sleep 999", "nl needs all of its input at once"),
         ("yes | head -c 50M | wc -c; sleep 999", "printing more than 10,000,000 bytes"),
         ("timeout 5 yes | wc -l > /dev/null; echo ended; sleep 999", "ended"),

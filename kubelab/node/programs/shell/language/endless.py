@@ -26,6 +26,8 @@ FIRST_CHUNK_BYTES, MAX_CHUNK_BYTES = 1024, 1 << 22
 MAX_YES_BYTES, MAX_DEVICE_BYTES = 10 << 20, 32 << 20
 # Only these ask for a known amount. Other readers get less, because each line takes real time.
 COUNTING, MAX_UNCOUNTED_BYTES = ("head", "dd"), 1 << 18
+# A shell loop runs several instructions for each line.
+MAX_LOOP_BYTES = 1 << 14
 # What a source prints to a log or a terminal.
 MAX_PRINTED_BYTES = 2000
 # A command that leaves this much unread is waiting for the end of its input.
@@ -112,9 +114,8 @@ def supply(script: Script) -> Script | None:
     # The input of the commands after `head` will end, and dd takes its whole count at once.
     exposed = takewhile(lambda one: _get_name(one) not in COUNTING, reversed(readers))
     reader = next((one for one in exposed if len(one.peek_input()) >= MAX_UNREAD_BYTES), None)
-    is_counted = any(_get_name(one) in COUNTING for one in readers)
     if reader is None or (reader is script and _get_name(script) in READS_TO_THE_END):
-        if is_counted or source.heard[1] < MAX_UNCOUNTED_BYTES:
+        if _may_write(source, readers):
             source.proceed(0)
         else:
             source.again = ()
@@ -129,6 +130,17 @@ def supply(script: Script) -> Script | None:
         source.end_command(control.BROKEN_PIPE)
         source.run()
     return source
+
+
+def _may_write(source: Script, readers: list[Script]) -> bool:
+    """Check whether a source may write another chunk for the later stages of its pipeline."""
+    counting = [one for one in readers if _get_name(one) in COUNTING]
+    # `yes` repeats itself, so a filter that has dropped all of its lines would drop the rest too.
+    is_starved = not any(any(one.heard) or one.peek_input() for one in counting)
+    if counting and not (is_starved and _get_name(source) == "yes"):
+        return True
+    limit = MAX_LOOP_BYTES if "read" in map(_get_name, readers) else MAX_UNCOUNTED_BYTES
+    return bool(source.heard[1] < limit)
 
 
 def _get_name(script: Script) -> str:

@@ -79,3 +79,25 @@ def test_files_that_were_saved_by_the_volume_s_name_are_merged(tmp_path, monkeyp
     assert run(c, "part", "ls /d") == ["part", "same", "who"]
     add_user(c, "retained", "/old")
     assert run(c, "retained", "cat /d/who") == ["retained"]
+
+
+def test_a_merge_loses_no_file_whose_name_is_taken(tmp_path, monkeypatch):
+    scripts = {
+        "a": "echo 1 > who; echo 2 > who.b; echo 3 > y; mkdir z; echo 4 > z/f; echo 5 > x",
+        "b": "echo 6 > who; mkdir y; echo 7 > y/f; echo 8 > z; echo 9 > sub",
+        "part": "echo 10 > f",
+        "inner": "echo 11 > f",
+    }
+    with monkeypatch.context() as patch:
+        patch.setattr(claims, "get_volume_path", claims.get_named_path)
+        c = fork_settled(nodes=1)
+        add_user(c, "a", "/srv")
+        add_user(c, "b", "/srv")
+        add_user(c, "part", "/srv", subPath="sub")
+        add_user(c, "inner", "/srv/x")
+        for name, script in scripts.items():
+            run(c, name, f"cd /d; {script}")
+    for _ in range(2):
+        c = reopen(c, tmp_path)
+        assert sorted(map(int, run(c, "a", "cat $(find /d -type f)"))) == list(range(1, 12))
+        assert run(c, "part", "cat /d/f") + run(c, "inner", "cat /d/f") == ["10", "11"]

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import hashlib
 from heapq import nsmallest
+from pathlib import PurePosixPath
 from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.network import resolvconf
@@ -203,18 +204,42 @@ class Disk:
         return home[path]
 
     def merge_volume(self, source: str, target: str) -> None:
-        """Move a volume's files into another. One that conflicts gets its source's name added."""
+        """Move a volume's files into another.
+
+        A file whose name is taken by a different file or by a directory gets the source's name
+        added, so that nothing is lost.
+        """
         for path in [one for one in self.roots if f"{one}/".startswith(f"{source}/")]:
             self.roots.setdefault(target + path[len(source) :], self.roots.pop(path))
-        for inner in self.list_volumes_under(source):
-            folder = target + inner[len(source) :]
+        storage = self._get_storage(source)
+        moved = {
+            target + inner[len(source) :]: storage.pop(inner)
+            for inner in self.list_volumes_under(source)
+        }
+        if not moved:
+            return
+        directories = {
+            str(parent)
+            for folder, files in (*storage.items(), *moved.items())
+            for name in ("", *files)
+            for parent in PurePosixPath(f"{folder}/{name}_").parents
+        }
+        entries = [
+            (f"{folder}/{name}", files.pop(name))
+            for folder, files in storage.items()
+            for name in list(files)
+            if f"{folder}/{name}" in directories
+        ]
+        for folder, files in moved.items():
             self.ensure_volume(folder)
-            for name, text in self._get_storage(source).pop(inner).items():
-                files, key = self.locate_path(normalize_path(f"{folder}/{name}"))
-                if name.endswith("/") and key:
-                    files.setdefault(f"{key}/", text)
-                elif key and files.setdefault(key, text) != text:
-                    files[f"{key}.{source.rpartition('/')[2]}"] = text
+            entries += [(f"{folder}/{name}", text) for name, text in files.items()]
+        for path, text in entries:
+            is_directory = path.endswith("/")
+            while not is_directory and (path in directories or self.text(path) not in (None, text)):
+                path += f".{source.rpartition('/')[2]}"
+            files, key = self.locate_path(normalize_path(path))
+            if key:
+                files.setdefault(key + "/" * is_directory, text)
 
     def locate_path(self, path: str) -> tuple[dict[str, str], str]:
         """Return the files of the volume that contains an absolute path, and the path's key in

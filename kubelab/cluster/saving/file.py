@@ -1,6 +1,7 @@
 """Reads and writes cluster files, which are JSON documents compressed with gzip.
 
 Format 1 was a pickle that only the background process wrote. See `cli/background/migration.py`.
+Format 4 has the fields of format 3, but keeps NFS files elsewhere. See `nfs_volumes.py`.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ from kubelab.cluster.saving.codec import Decoder, Encoder
 from kubelab.cluster.saving.schema import SavedCluster, SavedDocker
 from kubelab.sim.host import storage
 
-FORMAT = 3
+FORMAT = 4
 KINDS = {SavedCluster: "kubelab cluster", SavedDocker: "kubelab images"}
 # How a cluster's document starts, unless a newer version of kubelab wrote it.
 SIGNATURES = tuple(

@@ -94,6 +94,7 @@ class CertificateRequest(NamedTuple):
     signed_part: bytes
     algorithm: bytes
     signature: bytes
+    is_authority: bool = False
 
 
 def _encode_sequence(*parts: bytes) -> bytes:
@@ -269,15 +270,23 @@ def split_alt_names(names: tuple[str, ...]) -> tuple[tuple[int, bytes], ...]:
 
 
 def create_request(
-    subject: tuple[tuple[str, str], ...], own: signing.RSAKey, names: tuple[str, ...] = ()
+    subject: tuple[tuple[str, str], ...],
+    own: signing.RSAKey,
+    names: tuple[str, ...] = (),
+    *,
+    is_authority: bool = False,
 ) -> str:
     """Create a certificate signing request in PEM, like the one that a kubelet sends."""
-    attributes = b""
+    attributes, rows = b"", []
     if names:
         value = _encode_sequence(*map(_encode_alt_name, names))
-        extensions = _encode_sequence(_encode_extension(SUBJECT_ALT_NAME, value))
+        rows.append(_encode_extension(SUBJECT_ALT_NAME, value))
+    if is_authority:
+        value = _encode_sequence(signing.encode_der(BOOLEAN, b"\xff"))
+        rows.append(_encode_extension(CONSTRAINTS, value))
+    if rows:
         attributes = _encode_sequence(
-            bytes.fromhex(EXTENSION_REQUEST), signing.encode_der(0x31, extensions)
+            bytes.fromhex(EXTENSION_REQUEST), signing.encode_der(0x31, _encode_sequence(*rows))
         )
     body = _encode_sequence(
         signing.encode_integer(0),
@@ -297,29 +306,30 @@ def read_request(text: str) -> CertificateRequest:
             _split_der(_decode_pem(text[start:], "CERTIFICATE REQUEST"))[0][1]
         )
         _, subject, key, *attributes = _split_der(info[1])
-        alt_names = _get_requested_names(attributes[0][1]) if attributes else ()
+        requested = attributes[0][1] if attributes else b""
         encoded = (signing.encode_der(*part) for part in (subject, key, info, algorithm))
         raw_subject, public_key, signed_part, raw_algorithm = encoded
         return CertificateRequest(
             _read_name(subject[1]),
-            alt_names,
+            _get_requested(requested, SUBJECT_ALT_NAME),
             raw_subject,
             public_key,
             signed_part,
             raw_algorithm,
             signature[1][1:],
+            any(dict(_get_requested(requested, CONSTRAINTS)).get(BOOLEAN, b"")),
         )
     except (IndexError, ValueError) as error:
         raise ValueError("x509: malformed certificate request") from error
 
 
-def _get_requested_names(attributes: bytes) -> tuple[tuple[int, bytes], ...]:
+def _get_requested(attributes: bytes, extension_id: str) -> tuple[tuple[int, bytes], ...]:
     for _, attribute in _split_der(attributes):
         oid, values = _split_der(attribute)
         if signing.encode_der(*oid).hex() == EXTENSION_REQUEST:
             for _, extension in _split_der(_split_der(values[1])[0][1]):
                 fields = _split_der(extension)
-                if signing.encode_der(*fields[0]).hex() == SUBJECT_ALT_NAME:
+                if signing.encode_der(*fields[0]).hex() == extension_id:
                     return tuple(_split_der(_split_der(fields[-1][1])[0][1]))
     return ()
 
@@ -507,12 +517,17 @@ def read_permissions(text: str) -> Permissions:
     is_old_root = bytes.fromhex(CONSTRAINTS)[2:] not in extensions and (
         usage is not None or (not body[0][1] and body[3] == body[5])
     )
+    # The openssl of kubelab 0.14 and earlier wrote CA:FALSE even for a CA, and only these
+    # extensions. Saved clusters and teachers' files have such CAs.
+    identifiers = {bytes.fromhex(one)[2:] for one in (CONSTRAINTS, AUTHORITY_KEY_ID)}
+    is_former = extensions.keys() - {bytes.fromhex(SUBJECT_ALT_NAME)[2:]} == identifiers
+    is_authority = certificate.authority or is_former
     length = dict(_split_extension(extensions, CONSTRAINTS)).get(INTEGER)
     return Permissions(
         allows_servers=certificate.server or not _split_extension(extensions, EXTENDED_KEY_USAGE),
         allows_handshakes=bool(bits & HANDSHAKE_USAGES),
-        is_issuer=bool(bits & CERTIFICATE_SIGN) and certificate.authority,
-        is_root=bool(bits & CERTIFICATE_SIGN) and (certificate.authority or is_old_root),
+        is_issuer=bool(bits & CERTIFICATE_SIGN) and is_authority,
+        is_root=bool(bits & CERTIFICATE_SIGN) and (is_authority or is_old_root),
         path_length=None if length is None else int.from_bytes(length),
     )
 

@@ -4,8 +4,8 @@ Keys are derived from the cluster's seed and always have 2,048 bits, so they pro
 the simulation.
 
 Upstream: OpenSSL 3. Only `genrsa`, `req`, `x509` and `rand` are simulated, without
-passphrases or numeric fields such as the modulus. The extensions are `subjectAltName` and, except
-in a request, `basicConstraints` and `extendedKeyUsage`.
+passphrases or numeric fields such as the modulus. The extensions are `subjectAltName`,
+`basicConstraints` and, except in a request, `extendedKeyUsage`.
 """
 
 from __future__ import annotations
@@ -14,6 +14,7 @@ import base64
 import hashlib
 import re
 from collections.abc import Callable
+from dataclasses import replace
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -36,9 +37,9 @@ OPTIONS = {
         "new newkey= x509 in= key= keyout= subj= days= addext= subject text noout",
         harmless="nodes noenc sha256 batch",
     ),
-    "x509": OPENSSL.extend(
+    "x509": replace(OPENSSL, ignored="config= passout= modulus").extend(
         "req in= CA= CAkey= signkey|key= days= checkend= noout ext= extfile= copy_extensions= "
-        + " ".join(field[1:] for field in FIELDS),
+        + " ".join(("extensions=", *(field[1:] for field in FIELDS))),
         harmless="CAcreateserial set_serial= sha256",
     ),
 }
@@ -88,7 +89,7 @@ def run_openssl(shell: Surroundings, args: list[str]) -> int:
     """Run `openssl genrsa|req|x509|rand …`. Raises ValueError or NotSimulated."""
     name, rest = Syntax().require_subcommand(args, SUBCOMMANDS)
     options = OPTIONS[name].parse(rest)
-    OPENSSL.report_ignored(options, "openssl", shell.error)
+    OPTIONS[name].report_ignored(options, "openssl", shell.error)
     return SUBCOMMANDS[name](shell, options)
 
 
@@ -122,17 +123,24 @@ def _get_validity(shell: Surroundings, options: Options) -> tuple[datetime, date
 
 
 def _parse_extensions(
-    shell: Surroundings, lines: list[str], *, is_request: bool = False
+    shell: Surroundings, lines: list[str], *, section: str = "", is_request: bool = False
 ) -> Extensions:
-    """Parse the lines of `-addext` or `-extfile`, with all of its sections. Raises ValueError."""
+    """Parse the lines of `-addext` or `-extfile`. Raises ValueError.
+
+    Names count in every section. The other extensions count only in `section`, if it is given.
+    """
     names: list[str] = []
     usages: list[str] = []
-    is_authority = None
+    is_authority, current = None, ""
     for line in (one.partition("#")[0].strip() for one in lines):
         key, _, value = (part.strip() for part in line.partition("="))
         words = [one for one in re.sub(r"\s", "", value).split(",") if one != "critical"]
         entries = []
-        if key == "basicConstraints" and not is_request:
+        if line.startswith("["):
+            current = line.strip("[ \t]")
+        elif key in ("basicConstraints", "extendedKeyUsage") and section not in ("", current):
+            continue
+        elif key == "basicConstraints":
             is_authority = is_authority or "CA:TRUE" in map(str.upper, words)
             if any(one.startswith("pathlen") for one in words):
                 shell.error("kubelab: openssl ignores pathlen here")
@@ -143,7 +151,7 @@ def _parse_extensions(
             entries = [one.strip() for one in value.split(",") if not one.strip().startswith("@")]
         elif re.fullmatch(r"(DNS|IP)\.\d+", key):
             entries = [f"{key.partition('.')[0]}:{value}"]
-        elif line and not line.startswith("["):
+        elif line:
             shell.error(f"kubelab: openssl ignores the extension {key} here")
         names += [_parse_alt_name(shell, one) for one in entries if one != "critical"]
     return Extensions(tuple(filter(None, names)), tuple(usages), is_authority)
@@ -228,7 +236,7 @@ def run_req(shell: Surroundings, options: Options) -> int:
         )
         text = x509.encode_certificate(fields, key, key, name)
     else:
-        text = x509.create_request(name, key, names)
+        text = x509.create_request(name, key, names, is_authority=bool(is_authority))
     return _write_output(shell, options.get("out"), text)
 
 
@@ -250,9 +258,10 @@ def _sign_request(shell: Surroundings, options: Options) -> int:
     name = dict(issuer).get("CN", "")
     # As in OpenSSL, the request's own extensions are dropped by default.
     if options.get("copy_extensions", "none") == "none":
-        request = request._replace(alt_names=())
+        request = request._replace(alt_names=(), is_authority=False)
     lines = _read_input(shell, options, "extfile").splitlines() if "extfile" in options else []
-    names, usages, is_authority = _parse_extensions(shell, lines)
+    names, usages, is_authority = _parse_extensions(shell, lines, section=options.get("extensions"))
+    is_authority = request.is_authority if is_authority is None else is_authority
     request = request._replace(alt_names=x509.split_alt_names(names) or request.alt_names)
     # OpenSSL 3.0 writes a self-signed certificate without extensions as version 1, a valid root.
     is_authority = is_authority or ("signkey" in options and not (lines or request.alt_names))
@@ -260,7 +269,8 @@ def _sign_request(shell: Surroundings, options: Options) -> int:
         request,
         begins,
         ends,
-        usages,
+        # The key usage also tells this certificate from those of 0.14 (`x509.read_permissions`).
+        usages if is_authority else (*usages, "digital signature", "key encipherment"),
         key,
         issuer=name,
         issuer_name=issuer,

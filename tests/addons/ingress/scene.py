@@ -42,6 +42,11 @@ CERTIFICATES = {
     "client": NEW.format("client", f"{HOST} -addext extendedKeyUsage=clientAuth"),
     "both": NEW.format("both", f"{HOST} -addext extendedKeyUsage=clientAuth,serverAuth"),
     "chained": sign_through("chained", "CA:TRUE"),
+    "copied": sign_through("copied", "CA:TRUE")
+    .replace("-extfile ext", "-copy_extensions copy")
+    .replace("/CN=copied-issuer", "/CN=copied-issuer -addext basicConstraints=CA:TRUE"),
+    "section": "printf '[ user ]\\nextendedKeyUsage=clientAuth\\n[ ca ]\\n' > ext\n"
+    + sign_through("section", "CA:TRUE", "-extensions ca").replace("> ext", ">> ext"),
     "no-ca": sign_through("no-ca", "CA:FALSE"),
     "old-issuer": sign_through("old-issuer", "critical,CA:true", "-days -1"),
 }

@@ -50,6 +50,8 @@ CASES = [
     ("client", "client", HOST, 60),
     ("both", "both", HOST, 0),
     ("chained", "ca", HOST, 0),
+    ("copied", "ca", HOST, 0),
+    ("section", "ca", HOST, 0),
     ("no-ca", "ca", HOST, 60),
     ("old-issuer", "ca", HOST, 60),
 ]

@@ -58,8 +58,9 @@ def iter_secure_listeners(server: Sequence[Directive]) -> Iterator[Directive]:
 
 def load_certificates(process: Process, http: tuple[Directive, ...]) -> Certificates:
     """Load the certificates of the servers in an `http` block."""
-    chains, addresses, notices, errors = [], list[str](), [], []
-    for server in (one for one in http if one.name == "server"):
+    chains, notices, errors = [], [], []
+    servers = [one for one in http if one.name == "server"]
+    for server in servers:
         scopes, chain = (server.body, http), ""
         try:
             chain = _load_chain(process, scopes)
@@ -68,14 +69,23 @@ def load_certificates(process: Process, http: tuple[Directive, ...]) -> Certific
         except UnknownCertificate as unknown:
             notices.append(f"kubelab: {unknown} is not simulated, so no certificate is presented")
         chains.append(chain)
-        own = [one.words[0] for one in iter_secure_listeners(server.body)]
-        # Only the first server of an address needs one, which the others fall back to.
-        is_first = any(one not in addresses for one in own)
-        addresses += own
-        if is_first and not inherit(scopes, "ssl_certificate", "ssl_reject_handshake"):
+    # Only the default server of an address needs one, which the others fall back to.
+    for server in _list_default_servers(servers):
+        if not inherit((server.body, http), "ssl_certificate", "ssl_reject_handshake"):
             text = 'no "ssl_certificate" is defined for the "listen ... ssl" directive'
             errors.append(BadConfiguration(f"{text} in {server.place}", server.path))
     return Certificates(tuple(chains), tuple(notices), next(iter(errors), None))
+
+
+def _list_default_servers(servers: Sequence[Directive]) -> list[Directive]:
+    """Return the server with `default_server`, or else the first, for each address with `ssl`."""
+    defaults: dict[str, Directive] = {}
+    for server in servers:
+        for listener in iter_secure_listeners(server.body):
+            address = listener.words[0].removeprefix("0.0.0.0:").removeprefix("*:")
+            if address not in defaults or "default_server" in listener.words:
+                defaults[address] = server
+    return list(defaults.values())
 
 
 def _load_chain(process: Process, scopes: Scopes) -> str:
@@ -102,8 +112,8 @@ def _load_chain(process: Process, scopes: Scopes) -> str:
 
 def _read_file(process: Process, path: str, what: str) -> str:
     text = process.files.text(path)
-    # A path with a variable differs for each handshake, and an import leaves out Secrets' values.
-    if "$" in path or text == "" or (text is None and gaps.find_gap(process, path)):
+    # A path with a variable differs for each handshake.
+    if "$" in path or (text is None and gaps.find_gap(process, path)):
         raise UnknownCertificate(path)
     if text is not None and process.files.try_access(path, READ):
         return str(text)

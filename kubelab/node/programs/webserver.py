@@ -458,7 +458,8 @@ class WebServer(Server):
 
     def get_certificate(self, port: int, request: HttpRequest) -> str:
         # The name in the handshake selects it, whatever the Host header says later.
-        sites = (self._find_site(port, name) for name in (tls.get_server_name(request), ""))
+        named = self._find_site(port, tls.get_server_name(request))
+        sites = (named, *(site for site in self.sites if port in site.ports))
         return next((site.chain for site in sites if site and site.chain), "")
 
     def _find_site(self, port: int, host: str) -> ServerBlock | None:

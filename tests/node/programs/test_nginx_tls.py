@@ -72,6 +72,32 @@ def test_the_name_selects_the_certificate():
     assert c.terminal(f"curl -s --cacert right.crt https://{HOST}/").strip() == "shop"
 
 
+@pytest.mark.parametrize(
+    "servers",
+    [
+        ("listen 443 ssl;", SITE.replace("443 ssl", "443 ssl default_server")),
+        (SITE, "listen 0.0.0.0:443 ssl;"),
+    ],
+)
+def test_only_the_default_server_needs_a_certificate(servers):
+    c = serve(*servers)
+    assert c.terminal(f"curl -s --cacert right.crt https://{HOST}/").status == 0
+    assert c.terminal(f"curl -s https://{HOST}/").status == 60
+
+
+def test_an_empty_certificate_stops_nginx_unless_an_import_has_dropped_it(tmp_path):
+    c = serve(SITE)
+    dump = tmp_path / "dump.json"
+    dump.write_text(c.kubectl("get nodes,pods,configmaps,secrets -o json"))
+    imported = Cluster.from_dump(dump)
+    imported.kubectl("logs web")
+    imported.run(30)
+    assert imported.kubectl("get pod web --no-headers").split()[1:4] == ["1/1", "Running", "0"]
+    c.kubectl(["patch", "secret", "right", "-p", '{"data": {"tls.crt": ""}}'])
+    c.run(120)
+    assert "no start line" in c.terminal("kubectl exec web -- nginx -t")
+
+
 def test_a_renewed_certificate_needs_a_reload():
     c = serve(SITE)
     secret = "secret tls right --cert=common.crt --key=common.key --dry-run=client -o yaml"

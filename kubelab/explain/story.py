@@ -203,7 +203,11 @@ class Story:
 
     def _build_pause(self, trace: Trace, wait: Wait) -> Chapter:
         last = self.waves[-1].milestones[-1].event if self.waves else self.start
-        end = find_event_at(trace, self.quiet_ns + WAVE_GAP_NS, last)
+        shown_ns = self.quiet_ns
+        if wait.hold and wait.hold.reason == Reason.STABILIZATION:
+            # Before the first check that a window overrules, a picture still has the old usage.
+            shown_ns = max(shown_ns, wait.hold.since_ns)
+        end = find_event_at(trace, shown_ns + WAVE_GAP_NS, last)
         return build_wait_chapter(wait, min(last + 1, end), end)
 
     @property

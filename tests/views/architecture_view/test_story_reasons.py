@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from kubelab import Cluster
+from kubelab import Cluster, views
 from kubelab.addons.ingress.nginx import MANIFEST
 from kubelab.explain.wording.titles import list_consequences
 from tests.views.architecture_view.deciders import SCRATCH, Page, app, apply, play, prepare, press
@@ -88,3 +88,17 @@ def test_a_repeat_creates_a_pod_before_it_is_ready():
 def test_a_late_scale_down_names_the_stabilization_window():
     _, chapters = play(prepare(app("web", 3, cpu="5m")), "kubectl autoscale deploy web --max=4")
     assert "stabilization window of 300 s" in chapters[-1][0]
+
+
+@pytest.mark.slow
+def test_a_stabilization_window_is_drawn_with_the_usage_that_it_overrules():
+    c = prepare(app("web", cpu="150m"))
+    c.kubectl("autoscale deploy web --cpu=60% --max=3")
+    c.run(92)
+    c.kubectl("annotate pod -l app=web kubelab.io/usage-cpu=10m --overwrite")
+    c.run(400)
+    view = views.architecture(c, by="chapter").replay()
+    for _ in view.chapters:
+        if "stabilization window" in view.step().state()["head"]["sentence"]["text"]:
+            break
+    assert re.search(r"→ 1, now 3", " ".join(piece.body for piece in view.picture().pieces))

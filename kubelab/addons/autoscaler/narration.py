@@ -25,7 +25,7 @@ AUTOSCALER: Table = {
             "{who} does not scale up for {waiting:pending pod} because no node group can add a "
             "node that fits {waiting:it|them}."
         ),
-        "": "{who} finds no reason to add or remove a node right now.",
+        "": "{who} scans the cluster, and neither adds nor removes a node.",
     },
     "drain": {
         "keeps": "{who} keeps {keeps} because its pods could not be evicted.",

@@ -111,8 +111,7 @@ IDLE_SENTENCES: Table = {
     },
     "horizontalpodautoscaler": {
         "desired": (
-            "{who} keeps the target of HPA {key} at {current:replica}; the metrics call for "
-            "{proposed}."
+            "{who} checks HPA {key} and keeps {current:replica}. The metrics call for {proposed}."
         ),
         "": "{who} reads the current replica count of the target of HPA {key}.",
     },

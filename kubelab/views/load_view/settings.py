@@ -14,7 +14,6 @@ from kubelab.control_plane.controllers.podautoscaler.reading import MEBIBYTE
 from kubelab.control_plane.controllers.podautoscaler.stabilization import get_scaling_rules
 from kubelab.explain.apps.autoscalers import AUTOSCALER, find_last_check
 from kubelab.explain.captions import Caption
-from kubelab.sim.kernel import SECOND
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls.control import Control
 from kubelab.views.core.controls.dispatch import is_exercise
@@ -202,13 +201,12 @@ def _preview(
     cluster = view.cluster.fork(view.cursor.event) if view.is_past else view.cluster
     commands, start_ns = sliders.build_commands(edits), cluster.world.now
     rehearsal = rehearse(cluster, commands)
-    seconds = (rehearsal.fork.world.now - start_ns) / SECOND
     draft = Draft(
         edits=edits,
         commands=commands,
         start=ns_to_view_time(cluster, start_ns),
-        seconds=seconds,
-        last=view.options["last"] + math.ceil(seconds),
+        seconds=rehearsal.seconds,
+        last=view.options["last"] + math.ceil(rehearsal.seconds),
         ending=rehearsal.describe_ending(),
     )
     view.show_preview(rehearsal.fork, commands, last=draft["last"], draft=draft)

@@ -52,8 +52,15 @@ def test_the_charts_of_an_autoscaler_work(host, view, tmp_path, monkeypatch):
     )
     monkeypatch.setitem(CLUSTERS, "broken", (*APP, *autoscale))
     monkeypatch.setitem(QUESTIONS, "traffic", "app-autoscaling/down")
+    is_dealt = Walk._is_dealt
+
+    def deal_sliders(walk, scene, offer, path):
+        is_setting = offer.message.get("name") in ("target", "window", "apply")
+        return is_setting or is_dealt(walk, scene, offer, path)
+
+    monkeypatch.setattr(Walk, "_is_dealt", deal_sliders)
     presses = Walk(host, tmp_path).run([view], ["broken"])
-    check(presses, 10)
+    check(presses, 15)
     assert any("check" in label.lower() for one in presses for label in one.labels)
 
 

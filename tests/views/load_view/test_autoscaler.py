@@ -76,11 +76,12 @@ def test_a_preview_leaves_the_cluster_alone_and_apply_arrives_at_its_picture(hel
     view, size = views.load(c, last=120), len(c.trace)
     preview = view.use("window", "30").use("target", "20").inner
     assert len(c.trace) == size and get_headline(preview).startswith("Preview: ")
-    assert get_size(preview.cluster) < get_size(c)
+    # A request takes time, so the sizes are read from forks.
+    assert get_size(preview.cluster.fork()) < get_size(c.fork())
     view.use("apply")
     assert view.inner is None
-    applied, previewed = (one.frame["autoscaler"]["wanted"] for one in (view, preview))
-    assert applied == [pytest.approx(step, abs=0.1) for step in previewed]
+    assert view.frame["autoscaler"]["wanted"] == preview.frame["autoscaler"]["wanted"]
+    assert c.now == preview.cluster.now
     assert "10%/20%" in c.kubectl("get hpa")
 
 

@@ -16,6 +16,7 @@ from kubelab.api.objects import Obj, get, key_of, labels_of, name_of
 from kubelab.explain.captions import Caption
 from kubelab.explain.story import get_story
 from kubelab.sim.interface.plurals import format_count
+from kubelab.sim.kernel import SECOND
 from kubelab.sim.records.reasons import Subject
 from kubelab.sim.running import time_skip
 from kubelab.sim.running.budget import BudgetSpent
@@ -31,10 +32,14 @@ MAX_REHEARSED_PODS = 20
 
 
 class Rehearsal(NamedTuple):
-    """A fork at the end of the story that some commands began after the event `start`."""
+    """A fork at the end of the story that some commands began after the event `start`.
+
+    `seconds` is how long the fork has run since the commands returned.
+    """
 
     fork: ClusterLike
     start: int
+    seconds: float
 
     def describe_ending(self) -> Caption:
         """Return how the story has ended, or say that the fork has paused before that."""
@@ -83,8 +88,9 @@ def rehearse(cluster: ClusterLike, commands: Sequence[str], max_events: int = 0)
     inherit_colors(fork, cluster)
     start = len(fork.trace)
     get_journal(fork).run(commands)
+    applied_ns = fork.world.now
     run_to_end(fork, max_events)
-    return Rehearsal(fork, start)
+    return Rehearsal(fork, start, (fork.world.now - applied_ns) / SECOND)
 
 
 def run_to_end(fork: ClusterLike, max_events: int = 0) -> None:

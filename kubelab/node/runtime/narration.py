@@ -9,6 +9,9 @@ from kubelab.sim.kernel import Event
 from kubelab.sim.templates import Table, default_sentence, format_subject
 from kubelab.sim.templates import tell as from_table
 
+# A line break that ends a command, unlike one after an operator, a backslash or a keyword.
+COMMAND_END = re.compile(r"(?<![\s\\|&;{(])(?<!\bdo)(?<!\bthen)(?<!\belse)[ \t]*\n\s*")
+
 RUNTIME: Table = {
     "start": {
         "back": "{who} restarts and finds {found_running:container} still running.",
@@ -215,6 +218,10 @@ def tell(event: Event) -> str:
         "disk_state": "full" if detail.get("disk") == "full" else "no longer full",
         "pid_state": "exhausted" if detail.get("pids") == "gone" else "available again",
     }
+    script = detail.get("command", "") if event.verb == "shell" else ""
+    # Without a separator, a line would read as more arguments. A here-document's lines are text.
+    if script and "<<" not in script:
+        values["command"] = COMMAND_END.sub("; ", script.strip())
     sentence = from_table(RUNTIME, event, **values)
     return sentence or default_sentence(event)
 

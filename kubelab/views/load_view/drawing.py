@@ -323,7 +323,8 @@ def draw_failure(picture: Picture, y: float, data: Frame) -> None:
     text = f"{failure['error']}: {describe_failure(failure)}".replace("default/", "")
     more = f"+{others} more" if others else ""
     body, h = diagram.draw_paragraph(32, 20, text, w - 40 - 64 * bool(more), max_lines=lines)
-    body = diagram.draw_card(0, 0, w, h + 13, failed=True) + body
+    is_failing = failure["is_recent"]
+    body = diagram.draw_card(0, 0, w, h + 13, failed=is_failing) + body
     body += diagram.draw_verdict(17, 15, passed=False)
     body += draw_label(w - 8, 20, more, 62, size=12, fill="muted", anchor="end")
     picture.put(
@@ -335,7 +336,7 @@ def draw_failure(picture: Picture, y: float, data: Frame) -> None:
         body,
         kind="failure",
         name=f"{data['name']}/{failure['number']}",
-        state="failed",
+        state="failed" if is_failing else "",
         event=failure["event"] or None,
         label=text,
         facts=(constant(text), constant(others)),

@@ -29,6 +29,8 @@ MIN_SPAN_SECONDS, MAX_COLUMNS = 60, 150
 # The percentiles of a column are computed from at most this many of its seconds.
 MAX_MERGED_SECONDS = 4
 MAX_MARKERS, MAX_FAILURES = 300, 20
+# Failures of a small share of the requests skip some seconds, so they stay an alarm for this long.
+RECENT_SECONDS = 30
 LATEST = ("requests", "errors", "p50", "p95", "p99", "cpu", "pods")
 
 
@@ -217,6 +219,7 @@ def _list_failures(
                 "reason": failure.reason,
                 "requests": counts[number],
                 "ended": None if latest[number] else to_view_time(cluster, last_times[number]),
+                "is_recent": seconds[-1].time - last_times[number] < RECENT_SECONDS,
                 "event": event if event <= moment else 0,
             }
         )

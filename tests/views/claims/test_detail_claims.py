@@ -117,6 +117,9 @@ def test_the_load_view_dates_a_failure_that_has_stopped():
     assert max(row["ended"] for row in view.frame["failures"]) == last
     labels = [piece.label for piece in view.picture().pieces if piece.key.startswith("failure/")]
     assert labels and all("last seen at 0:" in label for label in labels)
+    for seconds, state in ((0, "failed"), (30, "")):
+        pieces = view.run(seconds).picture().pieces
+        assert [piece.state for piece in pieces if piece.key.startswith("failure/")] == [state]
 
 
 def test_side_by_side_numbers_a_stopped_replica():
@@ -155,3 +158,10 @@ def test_a_sentence_on_two_lines_stays_one_sentence(first, second):
     assert ["".join(one for one, _ in line) for line in headline.to_spans()] == [first, second]
     assert headline.add("Press Step.").to_sentence()["text"] == f"{text} Press Step."
     assert headline.to_sentence()["what"] == f"{first.rstrip(',:;.')}."
+
+
+def test_the_lines_of_a_script_are_told_as_separate_commands():
+    c = Cluster(nodes=1)
+    c.shell("node-1", "\ncd /tmp &&\n  echo a\necho b\n")
+    event = next(one for one in reversed(c.trace) if one.verb == "shell")
+    assert c.tell(event) == "You run `cd /tmp && echo a; echo b` on node-1."

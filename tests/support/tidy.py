@@ -66,6 +66,7 @@ BY_IDENTITY = (
     "kubelab/api/regexp/backtracking.py",
     "kubelab/sim/fork.py",
     "kubelab/sim/user_code/guard.py",
+    "kubelab/sim/user_code/isolation.py",
     "kubelab/sim/tree.py",
     "kubelab/api/patching/apply.py",
     "kubelab/api/helpers/podspecs.py",
@@ -82,6 +83,8 @@ TOUCHES_SOME = {
     "kubelab/node/programs/pyapp/library/system.py": {"random", "time", "uuid"},
     # Seeds the generator that a student's code may use.
     "kubelab/sim/user_code/guard.py": {"random"},
+    # Lets the copy of a student's function use that seeded generator.
+    "kubelab/sim/user_code/isolation.py": {"random"},
     "kubelab/cli/builtin_kubectl.py": {"threading"},
     "kubelab/cli/ssh.py": {"threading"},
     # A download has a deadline, and happens before the input that records its text.

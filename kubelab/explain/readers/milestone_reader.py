@@ -131,7 +131,9 @@ class MilestoneReader:
             return False
         if kind is MilestoneKind.RATE_JUMP:
             # An earlier load goes on by itself, and matters only to a change of its autoscaler.
-            return self.has_load or "HorizontalPodAutoscaler" in (one.kind for one in self._written)
+            return self.has_load or any(
+                one.kind == "HorizontalPodAutoscaler" for one in self._written
+            )
         if kind is MilestoneKind.DROPPED:
             # Drops can go on forever, so only the first after a relevant change is news.
             return self.may_drop

@@ -1,5 +1,6 @@
 """Shorten a story that has too many chapters: decisions stay, and routine goes.
 
+Whatever the user does is a decision, even if it repeats an earlier step.
 Details and short waits go first. If that is not enough, the steps that only carry out a decision
 make room for the decisions that follow, and rescales that have become neighbors share a chapter.
 What is still too much is folded into one chapter, which tells its decisions first.

@@ -170,7 +170,7 @@ def list_background(story: Comparison, app: App) -> list[Fact]:
             else list(runs.Runs(story, app).iter_details())
         )
     if app.subject.kind == "Job":
-        return runs.list_attempt_facts(app.obj)
+        return [*runs.iter_disruptions(story, app), *runs.list_attempt_facts(app.obj)]
     return [*_iter_evictions(story, app), *releases.list_release_facts(story, app)]
 
 

@@ -13,7 +13,7 @@ from kubelab.explain.endings.causes import find_clues, find_ending_miss, find_ot
 from kubelab.explain.endings.change import find_change
 from kubelab.explain.endings.comparison import Comparison, State, find_action
 from kubelab.explain.endings.connections import Prober
-from kubelab.explain.endings.drains import add_drain_facts
+from kubelab.explain.endings.drains import add_drain_facts, iter_drain_effects
 from kubelab.explain.endings.effects import list_effects
 from kubelab.explain.endings.node_groups import find_node_scaling
 from kubelab.explain.endings.record import Clients, Effect, EffectKind, Ending, Fact, Rank
@@ -85,6 +85,9 @@ class EndingBuilder:
         effects += iter_administration_effects(story)
         effects += iter_idle_autoscalers(story)
         effects += _list_deciders(story, effects)
+        preemption = find_preemption(milestones) if action else None
+        if not preemption:
+            effects += list(iter_drain_effects(story, effects))
         traffic, other_traffic = split_traffic(story)
         cause = self.endpoints.find_interruption(story, traffic)
         is_repair = repairs.is_repair(story, effects, new_faults)
@@ -109,7 +112,7 @@ class EndingBuilder:
                 change = change._replace(subject=None, rank=Rank.INTERRUPTION)
         ending = Ending(change, tuple(effects), clients, (*earlier, *old_faults))
         ending = ending._replace(hides_causes=story.now.problems.hides_causes)
-        ending = ending._replace(preemption=find_preemption(milestones) if action else None)
+        ending = ending._replace(preemption=preemption)
         has_failed = change.is_failed_request or bool(traffic and traffic.failing_share)
         ending = ending._replace(stalls=list_stalls(story, clients, has_failed=has_failed))
         if story.now.problems.has_api:

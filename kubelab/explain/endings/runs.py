@@ -18,13 +18,17 @@ from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.sim.records.reason_names import DecisionReason, Reason
 from kubelab.sim.records.reasons import Decision
 
+VERBS = {MilestoneKind.USER_EVICTED: "evicted", MilestoneKind.USER_DELETED: "deleted"}
+
 
 def list_attempt_facts(job: Obj) -> list[Fact]:
-    """Return the number of a finished Job's failed pods, if they were its attempts."""
+    """Return the limit that has ended a Job, and its failed pods if they were its attempts."""
     failed, limit = get(job, "status", "failed", default=0), get(job, "spec", "backoffLimit")
+    reason = get_condition(job, "Failed").get("reason")
+    if reason == "DeadlineExceeded" and (seconds := get(job, "spec", "activeDeadlineSeconds")):
+        return [Fact("time limit", {"seconds": seconds})]
     if not failed or not is_finished(job):
         return []
-    reason = get_condition(job, "Failed").get("reason")
     if reason is None:
         return [Fact("failed before", {"count": failed})]
     is_replaced = get(job, "spec", "template", "spec", "restartPolicy") == "Never"
@@ -35,6 +39,21 @@ def list_attempt_facts(job: Obj) -> list[Fact]:
             facts.append(Fact("completions", {"count": done, "wanted": wanted}))
         return facts
     return []
+
+
+def iter_disruptions(story: Comparison, app: App) -> Iterator[Fact]:
+    """Yield the pods that the user has removed from a Job, which counts them as failures."""
+    old, spec = story.before.apps.get(app.subject), app.obj["spec"]
+    # These settings can exempt such a pod, or count it against another limit.
+    if old is None or spec.keys() & {"podFailurePolicy", "backoffLimitPerIndex"}:
+        return
+    pods = set(map(get_subject, old.active))
+    pods -= {one.subject for one in story.milestones if one.kind is MilestoneKind.POD_COMPLETED}
+    removals = [one for one in story.writes.values() if one.subject in pods and one.kind in VERBS]
+    earlier, failed = (get(one.obj, "status", "failed", default=0) for one in (old, app))
+    if 0 < len(removals) <= failed - earlier:
+        values = {"verb": VERBS[removals[0].kind], "count": len(removals), "job": app.subject}
+        yield Fact("disrupted", {**values, "limit": spec.get("backoffLimit")})
 
 
 class Runs:

@@ -25,6 +25,11 @@ CAUSES = {
     "rolls back by itself",
     "rollback kept": "A rollback restores only the pod template, so {kept}",
     "attempts": "{count} of its pods failed, and its backoffLimit is {limit}",
+    "time limit": "Its activeDeadlineSeconds is {seconds}",
+    "disrupted": "You {verb} {count:pod} of {job}, which counts against its backoffLimit of "
+    "{limit}",
+    "undrained": "{nodes} {nodes:is|are} not drained, and still {nodes:has|have} {count:pod} "
+    "({names})",
     "completions": "It reached {count} of its {wanted} completions",
     "Allow": "A run was due before the previous one had finished, and concurrencyPolicy Allow "
     "lets them overlap",
@@ -102,6 +107,8 @@ TEXTS = {
     "placement": "this change to the node affects only where new pods go",
     "evictions": "a budget only limits requested evictions",
     # Drains.
+    "drained": "{nodes} {nodes:is|are} drained",
+    "drain blocked": "the drain of {nodes} is blocked",
     "none evicted": "the drain evicted no pod from {nodes}",
     "budget": "{budget} held back an eviction, because it requires {least:healthy pod}",
     "daemons stay": "{names:DaemonSet|DaemonSets} {names} still {names:has|have} {count:pod} on "

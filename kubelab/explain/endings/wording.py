@@ -225,6 +225,7 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
         text = describe_fact(Fact("unfinished"), ending.unfinished, ending.homes)
         parts.append((Need.UNFINISHED, text))
     passages = [(need, join_sentences([text])) for need, text in parts if text]
+    passages = [one for one in passages if one[1] != join_sentences([title])]
     sentences = [(need, one) for need, text in passages for one in SENTENCE_END.split(text)]
     return to_upper(title), _add_miss(ending.miss, title, sentences)
 
@@ -460,12 +461,15 @@ def _iter_results(ending: Ending) -> Iterator[Sentence]:
         # A lost connection already says that the request has failed.
         if not (change.is_failed_request and isinstance(headline, Connection) and headline.problem):
             yield Need.OUTAGE, describe_fact(change.facts[0]._replace(name="earlier response"))
+    # Work on a node is judged by how its apps have fared.
+    is_about_node = headline.subject is not None and headline.subject.kind == "Node"
+    usual = Need.WORK if is_about_node and headline.rank is Rank.DECIDER else Need.DETAIL
     if (total := _count_results(ending)) and headline.rank is not Rank.APP:
-        yield Need.DETAIL, describe_fact(total)
+        yield usual, describe_fact(total)
     for one in _list_results(ending):
         if not total and one is not headline:
             is_asked_for = one.subject in change.written and headline.rank is Rank.BROKEN
-            need = Need.OUTAGE if one.kind is EffectKind.GONE or is_asked_for else Need.DETAIL
+            need = Need.OUTAGE if one.kind is EffectKind.GONE or is_asked_for else usual
             yield need, describe_fact(one.facts[0], one.subject, ending.homes)
     for one in ending.effects:
         if one.kind is EffectKind.DECIDER and one is not headline:

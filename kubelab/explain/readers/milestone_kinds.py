@@ -22,7 +22,8 @@ Text = str | Mapping[str, str]
 
 USER, NETWORK, NODE = "user", "network", "node"
 # A crowded story drops chapters up to MINOR_DETAIL, and an overfull one those up to DETAIL.
-# A DECISION changes how many pods or nodes there are or must be. It is never dropped.
+# A DECISION is the user's own, or changes how many pods or nodes there are or must be. It is never
+# dropped.
 MINOR_DETAIL, REPEATS, DETAIL, ESSENTIAL, DECISION = 8, 9, 13, 15, 16
 
 
@@ -81,7 +82,8 @@ def choose_case(text: Text, values: Mapping[str, object]) -> str:
 
 
 def _user(label: Text, text: Text, why: Text = "") -> Row:
-    return Row(label, text, why, uses_decision=False, topic=USER, is_ageless=True)
+    row = Row(label, text, why, uses_decision=False, topic=USER, is_ageless=True)
+    return row._replace(importance=DECISION)
 
 
 _NODE_NAME = {"has_node": "With nodeName set, a pod bypasses the scheduler", "": ""}

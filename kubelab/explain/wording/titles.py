@@ -232,7 +232,9 @@ def _write_round_title(
 ) -> str:
     steps = [one for group in groups for one in group if one.name]
     pods = [one for one in steps if one.is_pod]
-    subjects = [one for one in pods if one.age == NEW] or pods or steps
+    # A round that the user has begun on another node is about that node, and not about its pods.
+    nodes = [one for one in steps if one.is_user and one.subject.kind == "Node"]
+    subjects = nodes or [one for one in pods if one.age == NEW] or pods or steps
     is_again = any(_check_known(subjects, known))
     if subjects and not is_again and all(one.subject in begun for one in subjects):
         return f"The remaining steps follow for {name_subjects(subjects, '')}"

@@ -48,7 +48,7 @@ def test_a_drain_says_that_a_broken_bare_pod_is_not_replaced(page):
     enter(page, WEB, f"kubectl run db --image=postgres {placement}", DRAIN)
     press(page, "finish")
     sentence = page.head["sentence"]
-    assert sentence["what"].startswith("web is back to 3 pods")
+    assert sentence["what"].startswith("node-1 is drained")
     assert "Pod db is gone" in sentence["why"] and "no controller replaces it" in sentence["why"]
 
 

@@ -118,7 +118,7 @@ class Grouping:
         return [draft for draft in self._drafts if draft not in earlier]
 
     def _place_repeat(self, milestone: Milestone, free: list[Draft]) -> Draft | None:
-        is_another_pod = milestone.is_pod and (milestone.step, milestone.subject) not in self.known
+        is_another_pod = milestone.is_pod and milestone.occurrence not in self.known
         is_news = is_another_pod or milestone.kind is MilestoneKind.ENDPOINTS
         if milestone.row.is_minor and not is_news:
             return None

@@ -170,7 +170,7 @@ class Outline:
         if any(one.importance == DECISION for one in draft.milestones):
             chapter = chapter._replace(importance=DECISION)
         self.chapters.append(chapter)
-        self._grouping.known.update((one.step, one.subject) for one in draft.milestones)
+        self._grouping.known.update(one.occurrence for one in draft.milestones)
 
     def _tell_repeats(self, chapter: Chapter, steps: Sequence[Milestone]) -> Chapter:
         rounds = [one for one in self.chapters if one.kind == REPEAT]

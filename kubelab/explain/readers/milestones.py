@@ -192,6 +192,12 @@ class Milestone(NamedTuple):
             self.qualifier + (self.workload or name),
         )
 
+    @property
+    def occurrence(self) -> tuple[object, ...]:
+        """What a milestone has in common with the same step for the same object."""
+        # A static pod starts before the API has an object for it, so only the note names it.
+        return self.step, self.note if self.kind is MilestoneKind.STATIC_POD else self.subject
+
 
 def list_leading(milestones: Sequence[Milestone]) -> list[Milestone]:
     """Return those of a chapter's milestones that its words begin with."""

@@ -218,7 +218,7 @@ def list_consequences(milestones: Sequence[Milestone], known: Container[object])
 
 
 def _check_known(milestones: Iterable[Milestone], known: Container[object]) -> list[bool]:
-    return [(one.step, one.subject) in known for one in milestones]
+    return [one.occurrence in known for one in milestones]
 
 
 def _write_repeat(group: Group, known: Container[object]) -> str:

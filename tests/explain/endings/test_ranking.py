@@ -47,9 +47,10 @@ def test_a_lost_quorum_outranks_the_api_servers_that_restart():
 def test_an_upgrade_ends_with_its_versions():
     c = fork_settled(nodes=1, control_plane="kubeadm")
     c.shell("control-plane", f"{REPOSITORY}kubeadm upgrade apply v1.37.1 -y")
-    ending = end(c)
+    *chapters, ending = views.architecture(c).end().chapters
     assert ending.title == "The control plane now runs v1.37.1"
     assert ending.why.startswith("The kubelets run v1.36")
+    assert not any(" again" in one.title + one.why for one in chapters)
     c.shell("node-1", f"{REPOSITORY}apt-get install -y kubelet=1.37.1-1.1")
     c.shell("node-1", "systemctl daemon-reload && systemctl restart kubelet")
     assert end(c).title == "The kubelet on node-1 now runs v1.37.1"

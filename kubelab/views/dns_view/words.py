@@ -113,7 +113,10 @@ def _describe_lookup(data: dict[str, Any]) -> Words:
                 f"Pod {pod} has ended, so it cannot look up {name}.",
                 "Use a running pod.",
             )
-        return Words(alt=f"{text} {ready} ready.", sentence=f"{text} {advice}", summary=text)
+        words = Words(alt=f"{text} {ready} ready.", sentence=f"{text} {advice}", summary=text)
+        # An outage takes the headline, and a lookup is how the user finds out more.
+        is_down = not any(server["ready"] for server in data["servers"])
+        return replace(words, hint=advice) if is_down else words
     answered = sum(query["state"] == "answered" for query in data["questions"])
     summary = f"Lookup of {data['type']} {name} from {pod}: {plural(answered, 'query')} finished."
     alt = f"{summary} {explain_order(data)}"

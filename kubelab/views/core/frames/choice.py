@@ -261,4 +261,4 @@ def _hide_cause(view: View, chosen: Headline, words: Words) -> Headline:
     if journal.is_false_lead and journal.is_false_lead(view.position.chapter):
         counts = to_upper(summarize(view.cluster, view.cursor.event).counts)
         return Headline((words.summary or counts).removesuffix("."))
-    return chosen._replace(tail="", why="")
+    return chosen._replace(tail="", why=words.hint)

@@ -96,7 +96,7 @@ class Words:
     is_chosen: bool = False
     # Whether the picture shows the state at the cursor, however old the cursor's step is.
     shows_state: bool = False
-    # What the user can do with the picture, to follow an ending in which nothing is broken.
+    # What the user can do with the picture, to follow a healthy ending or a task's symptom.
     hint: str = ""
 
 

@@ -324,6 +324,9 @@ def _choose_chain(scene: Scene, own: list[Entry]) -> Subject:
         is_refused = own and own[-1].type in REJECTIONS
         step = scene.choose_key(own[-1]) if is_refused else _find_headline_write(scene, own)
         step = step or _find_first_link(scene, key)
+    elif scene.cursor.shows == STATE and not (scene.clicked or scene.opened or scene.is_question):
+        # The headline can already name an undoing while the story still waits for something.
+        step = _find_headline_write(scene, own) or step
     is_story = not scene.options.get("owner")
     if conflict := _list_conflict(scene, step):
         return Revisions(step, [*own, *conflict], is_story)

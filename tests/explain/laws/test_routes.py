@@ -31,7 +31,7 @@ SHARED = {
 MISTAKES = {
     "Ingress": {
         **SHARED,
-        "class": ({"class": "ngnix"}, "class is ngnix"),
+        "class": ({"class": "ngnix"}, "IngressClass ngnix, and the cluster has IngressClass nginx"),
         "tls host": (
             {"tls host": "shop.example.org", "secret": "common"},
             "lists shop.example.org",

@@ -135,7 +135,9 @@ def test_look_up_one_name_from_two_namespaces(bench, server):
     address = server.cluster.get("service/api")["spec"]["clusterIP"]
     assert address in bench.drawn
     bench.use("pod", "shop/client")
-    assert "NXDOMAIN" in bench.drawn and f"A {address}" not in bench.drawn and not bench.error
+    assert "not found" in bench.drawn and f"A {address}" not in bench.drawn and not bench.error
+    assert "namespace: shop" in (words := " ".join(bench.drawn.split()))
+    assert "namespace: default" in words
 
 
 @pytest.mark.skipif(not shutil.which("kubectl"), reason="needs kubectl")

@@ -881,7 +881,9 @@ class TerminalSession:
         run_for(timeout, lambda: must_stop() or self._is_following(), may_be_cut)
         if needs_user():
             return
-        if has_recorded_end and computer.now >= ends_ns and not self.is_watching:
+        # A busy cluster also cuts a remote command or a watch short, and no Ctrl-C follows that.
+        is_local = computer.remote is None and not self.is_watching
+        if has_recorded_end and computer.now >= ends_ns and is_local:
             # The user has pressed Ctrl-C here, which is the record's next input.
             return
         elapsed_ns = self.elapsed_ns - started_ns

@@ -318,13 +318,14 @@ def _list_unseen_writes(scene: Scene) -> list[Entry]:
 def _choose_chain(scene: Scene, own: list[Entry]) -> Subject:
     """Show who wrote what. Steps that are smaller than a chapter keep the true order."""
     story, step, key = scene.story, scene.step, scene.ending_key
+    is_present = scene.cursor.shows == STATE and scene.cursor.chapter is None
     if key and scene.cursor.shows == STEP:
         step = None
     elif key:
         is_refused = own and own[-1].type in REJECTIONS
         step = scene.choose_key(own[-1]) if is_refused else _find_headline_write(scene, own)
         step = step or _find_first_link(scene, key)
-    elif scene.cursor.shows == STATE and not (scene.clicked or scene.opened or scene.is_question):
+    elif is_present and not (scene.clicked or scene.opened or scene.is_question):
         # The headline can already name an undoing while the story still waits for something.
         step = _find_headline_write(scene, own) or step
     is_story = not scene.options.get("owner")

@@ -125,7 +125,9 @@ def test_each_step_changes_the_picture_and_leaves_the_rows_in_place(name):
             bodies = [[piece.body for piece in one.picture.pieces] for one in (before, after)]
             assert bodies[0] != bodies[1], after.text
         for piece in (one for one in before.picture.pieces if one.kind == "loop"):
-            assert after.picture.piece(piece.key).y == piece.y, after.text
+            # A broken link takes the place of the rows.
+            if after.picture.piece(piece.key) or not after.picture.piece("link/wanted"):
+                assert after.picture.piece(piece.key).y == piece.y, after.text
         assert after.picture.height <= HEIGHT
     narrow = lanes.draw(steps[-1].frame, 378)
     assert all(piece.x + piece.w <= 378 for piece in narrow.pieces if piece.kind == "loop")

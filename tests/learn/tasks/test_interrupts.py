@@ -151,7 +151,9 @@ def test_a_task_reopens_as_it_was_left(seed, open_task):
 
 @pytest.mark.parametrize("open_task", [learn.practice, learn.challenge])
 @pytest.mark.parametrize("way", ["line", "second line", "own command", "terminal view"])
-def test_an_interrupted_line_is_undone(open_task, way):
+def test_an_interrupted_line_is_undone(open_task, way, monkeypatch):
+    # The views that other tests have left open would use up the steps before the signal.
+    monkeypatch.setattr("kubelab.views.core.widgets.widget.refresh_stale_views", lambda: None)
     task, line = open_task(ID), f"{SOLVE}; sleep 600"
     type_line(task, SCALE.format(4))
     if way == "second line":

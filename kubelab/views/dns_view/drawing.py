@@ -60,6 +60,8 @@ def _draw_subject(data: Frame, width: float) -> Picture:
     picture = start_picture(data["pod"], data["tone"], width, is_preview=bool(data["draft"]))
     if data["origin"] and not data["shows_file"]:
         add_origin(picture, data["origin"], data["servers"], HEIGHT - _measure_chips(data, width))
+        # The records leave no room for a broken link, whose two values the headline names.
+        picture.room = ""
         return picture
     top, path, service = get_top(width) - 6, data["path"], data["service"]
     blocked = [one for one in path["gates"] if not one["passed"]]

@@ -70,7 +70,11 @@ def iter_controls(cluster: ClusterLike, snapshot: SnapshotLike, app: Target) -> 
         if (selector := get(service, "spec", "selector")) and selector.items() <= labels:
             yield from list_traffic_controls(cluster, Target("Service", service))
             return
-    if app.kind == "Deployment":
+    # A Service with the app's name but another selector has to be mended, and cannot be created.
+    is_taken = any(
+        name_of(one) == name_of(app.obj) for one in snapshot.list("Service", app.namespace)
+    )
+    if app.kind == "Deployment" and not is_taken:
         yield Control("expose", "Expose", run=app.kubectl("expose", f"--port={_get_port(app)}"))
 
 

@@ -3,15 +3,7 @@
 An experiment becomes a recording. It goes live in place, as do the task and the report. Other code
 is shown with its stored output, and cells with the tag `no-page` are left out.
 
-## What a page keeps
-
-- A reload: Answers, and the task's commands, files, drafts and result come back. A live figure
-  becomes a recording again.
-- A second tab: Tabs share their work as notebooks do. If both change a file at once, one text
-  becomes an earlier version under My files.
-- Full or blocked storage: You can still save a file before you leave.
-- A damaged copy: The page begins a new copy with your answers and the work in its tab.
-- A shared computer: Clear the site's data in the browser to remove your work.
+See also: `docs/reference/website.md`.
 """
 
 from __future__ import annotations

@@ -1,21 +1,9 @@
 """Build the manual with MkDocs. The `on_…` functions are hooks that `mkdocs.yml` registers.
 
 The Markdown in `docs/` is written to be readable in the repository too. The hooks add the pages
-that live elsewhere, translate links and fill in two kinds of markers:
-`<!-- generated: NAME -->` and `<!-- docstring: PATH#TITLE -->`.
+that live elsewhere, translate links and fill in `<!-- generated: NAME -->`.
 
-## Change the manual
-
-- Begin a page for students or teachers with one job, from start to finish, with its real output or
-  a screenshot. Leave formats and limits to `docs/reference/`.
-- Put a rule in the docstring of its code if it changes nothing that a reader does, or if kubelab
-  states it when it applies. To show a `##` section of a module's docstring on the site, link to the
-  module and add a `docstring` marker.
-- List a new page in `mkdocs.yml` and `docs/index.md`.
-
-`mkdocs serve` previews the pages, and `tests/project/test_examples.py` runs their examples. After a
-view has changed, `python -m generators.readme_animation` draws the pictures again, and `python -m
-tests.support.make_screenshots` renews the screenshots with Chromium. Look at each one afterward.
+See also: `kubelab/RECIPES.md`.
 """
 
 from __future__ import annotations
@@ -122,7 +110,6 @@ def on_page_markdown(markdown: str, page: Page, config: MkDocsConfig, files: Fil
     if name == "glossary.md":
         markdown = _split_glossary(markdown)
     markdown = LINK.sub(translate, markdown).replace('src="docs/', 'src="')
-    markdown = reference.include_docstrings(markdown)
     return MARKER.sub(lambda marker: reference.SECTIONS[marker[1]](), markdown)
 
 

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import ast
 import inspect
 import io
-import re
 from collections.abc import Callable, Iterable
 from contextlib import redirect_stdout, suppress
 from pathlib import Path
@@ -23,26 +21,7 @@ from kubelab.node.kubelet import usage
 from kubelab.node.programs import catalog, generic, samples
 from kubelab.node.runtime.image_records import known
 
-ROOT = Path(__file__).resolve().parent.parent
 LESSON_ACTIONS = ("new", "test", "slides", "plan", "handout")
-DOCSTRING_MARKER = re.compile(r"<!-- docstring: (\S+)#(.+?) -->")
-
-
-def _read_docstring(path: Path) -> str:
-    return ast.get_docstring(ast.parse(path.read_text("utf-8"))) or ""
-
-
-def include_docstrings(markdown: str) -> str:
-    """Replace each `<!-- docstring: PATH#TITLE -->` with that section of a module's docstring."""
-
-    def read_section(marker: re.Match[str]) -> str:
-        path, title = marker.groups()
-        _, heading, rest = _read_docstring(ROOT / path).partition(f"\n## {title}\n")
-        if not heading:
-            raise LookupError(f"the docstring of {path} has no section '## {title}'")
-        return re.split(r"\n(?:## |Upstream:)", rest)[0].strip()
-
-    return DOCSTRING_MARKER.sub(read_section, markdown)
 
 
 def _document(obj: object, name: str, level: int, members: Iterable[str] = ()) -> str:

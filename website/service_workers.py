@@ -1,15 +1,6 @@
 """Fill in the service workers, which identify each of their files by a digest of its contents.
 
-## Offline use and updates
-
-- A lesson: Opening it keeps its page. Its remaining recordings follow with your first answer, and
-  its task works offline once Python has been downloaded.
-- An update: The browser downloads only files that it had and whose contents have changed. Your work
-  stays.
-- A new Python: A lesson asks again before it downloads the changed parts. The playground and the
-  notebooks download them when you open them. Until then, Python is not available offline.
-- A failed update: The earlier version stays in the cache, and the next visit tries again.
-- Two sites on one origin: Each path has its own cache, work, practice progress and packs.
+See also: `docs/reference/website.md`.
 """
 
 from __future__ import annotations

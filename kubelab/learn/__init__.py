@@ -18,25 +18,9 @@ Nothing in this package is part of a cluster. Correct answers are not stored. Ea
 function that derives the answer from the trace, so the answer stays correct whatever the learner
 has changed.
 
-`tasks/__init__.py` follows a typed command to its mark. This package may import anything but `cli`.
+This package may import anything but `cli`.
 
-## Folders
-
-A folder imports only from the rows below its own:
-
-- `grading`, `teacher`: `kubelab grade`, answer keys and nbgrader assignments.
-- `decks`, `playground`: Slides and plans, and the Python side of the site.
-- `exercises`: `predict`, `check`, `incident` and `report`, and finding an item by its ID.
-- `saved_work`, `lessons`: Saving and restoring work, and loading or creating a lesson's folder.
-- `tasks`, `end_to_end.py`: A learner's work on one task, with its displays, and the activities of
-  the end-to-end lesson.
-- `units`, `incidents`: The questions and exercises of the Python lessons. The core lessons are
-  data, in `core_lessons`.
-- `predictions`, `whatif`: A question's widget, and the experiments that a view plays.
-- `catalog.py`, `checks.py`, `rendering.py`, `traces.py`, `worlds.py`, `tables`: The types, helpers
-  and texts that lessons share.
-- `workspace`: The learner's copy of the course, seed and kernel.
-- `packs`, `diy`: The format of tasks and questions, with their checks, and the build labs.
+See also: `docs/architecture.md`.
 """
 
 from typing import TYPE_CHECKING

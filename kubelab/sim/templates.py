@@ -14,10 +14,7 @@ There are three format specs. `{count:pod}` gives a number with its noun, "1 pod
 truncates a long text, and can appear once in a template. Objects in the `default` namespace are
 shown without their namespace, as in kubectl.
 
-## Add a narration sentence
-
-Add it to the component's `narration.py`. If it needs a value that the event lacks, record that with
-`self.note(…)`. `pytest tests/explain --update-golden` shows the sentence in context.
+See also: `kubelab/RECIPES.md`.
 """
 
 from __future__ import annotations

@@ -7,24 +7,7 @@ interface and `core/view.py` for stepping.
 This package may import `explain`, the components, `network`, `api` and `sim`. It reaches a
 cluster and its terminal through protocols, because `cluster` and `tools` are above it.
 
-## Add a view
-
-Follow `views/owners_view`.
-
-1. Define a `Kind` (`views/core/kind.py`) and a function that returns a `View`. Its `Control`s
-   change a cluster only through commands. If it has to choose an app, a Service or a pod to draw,
-   ask `Topic` (`views/core/inspection/topic.py`).
-2. Draw with the shapes in `views/core/drawing/diagram.py`. They shorten a long name among the
-   others of its kind (`names.py`), so do not cache their text. Above a phone's width, the picture
-   is 330 px high, with at most six controls, not counting Reset. A part is gray until it acts, and
-   red means failure and comes with a shape or a word.
-3. Export the function from `views/__init__.py`, and list it in `docs/reference/public-names.md`.
-4. Add the view to `SHOWN` in `tests/views/core/frames/test_frames.py` and to `VIEWS` in
-   `tests/views/claims/test_fault_matrix.py`. Check its numbers against the API in
-   `tests/views/laws/`. Those tests find a claim by its wording, and fail if they no longer find it.
-   `presses.py`, in that folder, finds the view by itself, and presses whatever it draws.
-5. Add an example to `docs/views.md`, and draw its image with
-   `python -m generators.readme_animation`.
+See also: `kubelab/RECIPES.md`.
 """
 
 from typing import TYPE_CHECKING

@@ -14,7 +14,6 @@ import yaml
 from kubelab.learn.packs.course import NOTEBOOK_FILES
 from tests.support.make_outputs import list_notebooks
 from tests.support.tidy import ROOT
-from website.reference import include_docstrings
 
 NOTEBOOKS = list_notebooks()
 TEXTS = [
@@ -61,11 +60,6 @@ def test_relative_links_point_to_existing_files(path):
 def test_lab_links_point_to_existing_notebooks(path):
     for name in OPENS.findall(unquote(written(path))):
         assert (ROOT / name).is_file(), name
-
-
-def test_the_docstrings_that_pages_include_exist():
-    for path in TEXTS:
-        assert "<!-- docstring: kubelab/" not in include_docstrings(written(path)), path
 
 
 def test_jupyterhub_values_are_valid_and_open_the_start_page():

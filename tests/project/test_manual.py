@@ -77,6 +77,6 @@ def test_every_annotation_is_documented():
 def test_every_variable_of_the_configurable_images_is_documented():
     source = (ROOT / "kubelab/node/programs/lab.py").read_text("utf-8")
     names = set(re.findall(r'"([A-Z_]{4,})"', source)) - {"SIGTERM", "JOB_COMPLETION_INDEX"}
-    page = reference.include_docstrings((ROOT / "docs/reference/images.md").read_text("utf-8"))
+    page = (ROOT / "docs/reference/images.md").read_text("utf-8")
     assert names
     assert [name for name in names if f"`{name}`" not in page] == []

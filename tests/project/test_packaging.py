@@ -15,17 +15,15 @@ import pytest
 
 from tests.support.tidy import ROOT
 from tests.views.browser.lab import Lab
-from website.reference import include_docstrings
 
 pytestmark = pytest.mark.slow
 
 README = (ROOT / "README.md").read_text("utf-8")
 ARCHITECTURE = "".join(
-    include_docstrings((ROOT / name).read_text("utf-8"))
-    for name in ("docs/architecture.md", "kubelab/README.md")
+    (ROOT / name).read_text("utf-8") for name in ("docs/architecture.md", "kubelab/README.md")
 )
 CONTRIBUTING = "".join(
-    include_docstrings((ROOT / name).read_text("utf-8"))
+    (ROOT / name).read_text("utf-8")
     for name in (
         "CONTRIBUTING.md",
         "docs/reference/publishing.md",

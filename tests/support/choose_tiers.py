@@ -6,17 +6,7 @@ This rewrites the folder's part of `tests/tiers.txt`.
 
 A case keeps the tier of its markers if it is skipped, starts a process or needs the `dev` extra.
 
-## How cases are chosen
-
-It runs the folder once, and ranks its cases by the lines of the package that they add per second.
-The default tier gets those that add about 150, and `rest` gets the others. A slower machine keeps
-fewer cases, so read the totals that it prints. Commit `tests/tiers.txt`, which lists the cases that
-have moved, so that a commit always runs the same cases. A new or renamed case follows its markers
-until you measure again. Pass a folder directly under `tests`, because cases are compared only
-within one run.
-
-Measuring never moves a case marked `promise`, `browser` or `sweep`, one that starts a process, or
-one in the `FIXED_FOLDERS` of `tests/support/tiers.py`.
+See also: `tests/README.md`.
 """
 
 import argparse

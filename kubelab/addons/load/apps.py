@@ -7,23 +7,7 @@ generator then advances with a timer for each step rather than in batches.
 Further requests are *sampled*: they repeat what randomly chosen recent requests did, and their
 calls are played like any others.
 
-## The budget, and sampled requests
-
-A request counts as more than one if it takes over 2 ms of CPU time, waits four times or more, or
-runs in an app that holds a lot of data. The traced requests of `c.load` run the code too.
-
-Beyond the budget, requests are *sampled*:
-
-- A sampled request repeats the CPU time, sleeps, calls and status of one of the last 2,000 real
-  requests to that container and URL.
-- After a call, it continues as real requests did after the same result, so retries multiply
-  traffic. Until the app has met that result, kubelab assumes status 500 after a failure and 200
-  after a success, and runs more real requests to find out.
-- It does not change the app's variables, its log or the data in Redis. However, a steady leak keeps
-  growing at its recent rate.
-- A complete change of behavior shows after about eight real requests per container. A gradual one,
-  or the wait for a lock at a new rate, takes much longer. Stop and start the load to get a new
-  budget.
+See also: `docs/reference/load.md`.
 """
 
 from __future__ import annotations

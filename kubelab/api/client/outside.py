@@ -6,16 +6,7 @@ views show the program under its own name. The name is only a label, and grants 
 kubelab cannot see why a real program writes. It infers the cause: the latest change that the
 program was sent about a related object. Such an event has the detail `inferred`.
 
-## Names and causes
-
-The name comes from the User-Agent, or else from the user. kubectl, Helm, k9s, curl and browsers
-count as you. Programs after the first 32 share the name `other-programs`. A program stays on the
-map after it exits, and `c.faults` cannot stop it.
-
-kubelab cannot see inside the program, so `c.why` marks the cause of its writes as *inferred*. That
-cause is the latest change that the program was sent about the same object, its owner or its
-dependents, or else any watch event of the last two seconds. It can be wrong, for example if the
-program acts on a timer.
+See also: `docs/reference/serving.md`.
 """
 
 from __future__ import annotations

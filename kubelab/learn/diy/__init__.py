@@ -9,27 +9,7 @@
 `hosting.py` puts a class into a cluster, `guard.py` contains its mistakes, and `search.py` looks
 for a story in which it fails. Each lab has a module in `labs/`, `starters/` and `solutions/`.
 
-## What kubelab supplies
-
-The other controllers, the container runtime and the network remain kubelab's, as do these parts of
-the components:
-
-- Store: etcd's protocol, leases, reads of past revisions, and comparisons other than "this key is
-  at this revision".
-- Raft: Forwarding to the leader, and applying committed entries. Reads go through the log. There
-  are no snapshots or membership changes, and installing a class restarts all members with their
-  data and an empty log.
-- API server: Authentication, authorization, decoding, defaults, admission, validation, patches,
-  discovery, tables and the watch cache. Also dry runs, evictions, the later pages of a list, and
-  deletions of namespaces, of CustomResourceDefinitions, and with the foreground or orphan policy.
-- DNS server: The wire format, forwarding, reverse lookups and following aliases. The solution
-  serves no SRV or AAAA records.
-- kube-proxy: Masquerading, and the jumps from node ports and external IPs. The solution handles
-  only IPv4 and iptables, without session affinity or traffic policies.
-
-If an endless loop or an attribute that cannot be copied makes kubelab discard your store, the next
-one gets the current keys through `load`. A cluster that keeps its data in a real etcd cannot use
-your store or Raft.
+See also: `docs/reference/build-your-own.md`.
 """
 
 from kubelab.learn.diy.catalog import LABS, get_lab

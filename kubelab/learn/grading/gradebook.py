@@ -1,22 +1,6 @@
 """Fill in one column of a gradebook, so that Canvas or Moodle can import it again.
 
-## Columns, groups and feedback
-
-The marks go into the column that you name with `--column`, or else into the one with the
-assignment's title, or the only assignment. They are scaled to that column's maximum. All other
-cells are unchanged, including those of students who are excused or have handed in nothing. There is
-no penalty for late work, but a hand-in that Canvas or an English Moodle worksheet marks as late is
-reported.
-
-- Canvas returns feedback under the name of one of the student's files, so the feedback for a
-  notebook is a notebook. It accepts none for a text or URL submission, and kubelab writes none for
-  a student who handed in only files such as PDFs, so send those students their file from
-  `feedback/`. Anonymous submissions cannot be matched to the gradebook, and a group's mark is
-  entered only for the member whose ID is in the export. The test student of Student View is left
-  out of the reports, unless it has handed something in.
-- Moodle needs the feedback types "Offline grading worksheet" and "Feedback files", and points
-  rather than a scale. A group's mark goes to each member, if the worksheet is in English. The
-  export of the course's gradebook also works, but it is matched by name and states no maximum.
+See also: `docs/teaching/grading.md`.
 
 Upstream: Canvas's `lib/gradebook_exporter.rb` and `lib/gradebook_importer.rb`, and Moodle's
 `mod/assign/gradingtable.php` and `mod/assign/feedback/offline/importgradeslib.php`.

@@ -1,24 +1,6 @@
 """Decide how each of a student's files is graded, and against which items.
 
-## How each kind of file is graded
-
-- `.ipynb`, `.py`: With `--run-code`, the code runs from top to bottom, and whatever it passes to
-  `check` is graded. A cell that fails does not stop the later ones. Practice tasks and a lab's
-  class are also tested after the last cell. By default, or with `--replay-only`, the items that it
-  may answer go to review.
-- Work in views and terminals: The grader replays its record between the notebook's cells. If no
-  cell has changed the cluster of a task or an incident, the progress file is enough. A replay never
-  runs Python, so it skips `docker`, `minikube`, `kind` and `k3d`.
-- `.yaml`, `.yml`, `.json`: The manifest is the answer to an exercise that asks for one, or it is
-  applied to a practice task's cluster, with `--force` if necessary. Several files are tried
-  separately and together. A file that is named after an item, such as `07.2.yaml` or
-  `cron-job.yaml`, is used only for that item.
-- A task's folder: Its files and earlier versions are ignored, because they may contain the sample
-  solution. The task is graded from its record.
-- `.txt`, `.html`, `.url`, `.webloc`: Each playground link in the file is replayed, and the checks
-  of its task run on the result.
-- `.zip`, `.tar.gz`: The files inside are graded. This includes the file from Hand in…, in which
-  lessons from other assignments are skipped.
+See also: `docs/reference/grading.md`.
 """
 
 from __future__ import annotations

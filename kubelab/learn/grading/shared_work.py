@@ -4,20 +4,7 @@ Every change gets a random ID, so two records with a common ID continue the same
 show who did the work, and a teacher may allow pairs, so a mark stays unless Start over has left its
 pass behind, as in a folder in which the teacher has tried the task.
 
-## What the report compares
-
-Each line of the report is a group with the same latest common change, such as a class that
-continued one demo.
-
-- It compares progress files, and notebooks that are handed in without one. It ignores unrestored
-  work, so running a demo causes no report.
-- Links, manifests and commands that were typed again have no common IDs, and opening a solution
-  leaves none.
-- A pass uses shared work if one of its changes is common, or if its commands name a file that was
-  edited in common, even after Start over or further edits. After Undo or repeated starts, a record
-  may not show which changes are common, and the report says so.
-- The members of a Moodle group are not reported for their common hand-in, and neither are `Ada.zip`
-  and `Ada (1).zip`.
+See also: `docs/reference/grading.md`.
 """
 
 from __future__ import annotations

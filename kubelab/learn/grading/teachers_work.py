@@ -1,14 +1,6 @@
 """Send a mark to review if the work that earns it may be the teacher's own.
 
-## Which passes are recognized
-
-Every change to a task gets a random ID, and so does every pass of an exercise or an incident that
-was solved in a view. kubelab lists the IDs of your account's changes in
-`~/.local/share/kubelab/task-states.txt` (under `XDG_DATA_HOME`, if that is set), and a hand-in says
-nothing about accounts.
-
-The grader does not recognize a pass from another computer or from before 0.14.0, an answer in a
-manifest or a cell, or a pass that a student has repeated after a change of their own.
+See also: `docs/reference/grading.md`.
 """
 
 from __future__ import annotations

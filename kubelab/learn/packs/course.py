@@ -4,49 +4,7 @@ A core lesson's ID is its name, such as `scheduler`, and a lesson in `apps/` or 
 as in `app-jobs` or `ops-access`. The ID of a lesson in `more/` is the number that its file name
 began with in earlier releases, such as `07`.
 
-## Add a lesson
-
-`python -m generators.notebook_text SOURCE TARGET` converts a notebook to Markdown and back, and
-`python -m tests.support.make_outputs ID` stores its outputs. To edit the originals in JupyterLab,
-run `kubelab lab notebooks`.
-
-- The core lessons and `your-app` (`UNNUMBERED_LESSONS`) are in `notebooks/`. Their IDs are names,
-  and their questions and tasks are in `kubelab/learn/core_lessons/`.
-- Parts two and three have the same form. They are in `notebooks/apps/` and `notebooks/ops/`, each
-  with its own `manifests/` and `figures/`.
-- The lecture, `notebooks/lecture.ipynb`, copies its `%%experiment` cells from the core lessons, so
-  change both. `kubelab/learn/playground/lesson_page.py` repeats its last cell for its page.
-- The project is `notebooks/project.ipynb`, with its tasks in `kubelab/learn/core_lessons/project/`.
-- The further lessons are in `notebooks/more/`. Their IDs are numbers, and their questions and tasks
-  are in `kubelab/learn/units/`.
-- The build labs are in `notebooks/build/` and `kubelab/learn/diy/labs/`. Each has its component's
-  name as its ID.
-
-`docs/teaching/syllabus.md` sets the order of the course, and `tests/learn/core/test_order.py`
-checks that the lessons' links follow it.
-
-Never delete or rename a released file in `notebooks/manifests/` or `notebooks/figures/`, because
-learners' copies of earlier notebooks use them.
-
-## Change a core lesson
-
-A core lesson needs no Python, and has at most 1,600 words. Its deck and its plan are generated from
-its shape, so follow `notebooks/5-scheduler.ipynb`:
-
-- Write each experiment with a folded conclusion, whose first sentence is the question's
-  `conclusion`. After the first code cell, every cell must run by itself and in any order. Storing
-  the outputs ends each conclusion with the experiment's last picture, in
-  `notebooks/figures/last-pictures/`.
-- Put the experiment's question and manifests in the lesson's folder, whose `lesson.yaml` is the
-  only source of its time. Copy the manifests that the cell names to `notebooks/manifests/NAME/`.
-  Its options may test only the output of its `evidence` commands, which the student sees. To list
-  the question under What if…, add it to `kubelab/learn/whatif/menu.py`.
-- Test what the text says about the picture in `tests/learn/core/`. Use `take_page`, which shares
-  one play of the question with its other tests.
-- Run `pytest tests/learn/whatif/test_evidence_fits.py -k LESSON`, which checks in Chromium that
-  each verdict and its evidence fit at 1280×720, and that the view fits at 1366×650.
-- Give each check of the task its own `hint`. In the task's text, name a tab before the controls on
-  it, because a narrow window opens without tabs.
+See also: `kubelab/RECIPES.md`.
 """
 
 from __future__ import annotations

@@ -5,20 +5,7 @@ No symbolic link is followed, and no file is replaced or deleted until its text 
 A private key that another program has put there is neither read nor replaced, so that it reaches
 no record. One that the task has written is known by the marker's digests.
 
-## Limits
-
-These apply to each task and seed:
-
-- A file can be up to 1 MB, and there can be 500 files or 5 MB in total. Beyond that, a file from
-  the terminal stays in memory, and one on disk is not loaded.
-- A binary file of more than about 10 kB is loaded and recorded only when a command refers to it, up
-  to 100 kB. A work file still includes it.
-- There can be 30 earlier versions of each file, and 1,000 or 10 MB in total. Beyond that, the
-  oldest are deleted, and each file's latest goes last.
-- A task records up to 1,000 actions, and keeps 30 discarded attempts.
-
-Hidden files and files outside the task's home directory stay in memory, and its folder stores no
-permissions or links. Progress files and tasks' folders from a newer release are left unchanged.
+See also: `docs/reference/limits.md`.
 """
 
 from __future__ import annotations

@@ -8,18 +8,7 @@ task was solved and then reset or changed, the earlier pass is not restored, so 
 inherit it from a teacher's demo. If the folder has different work, that replaces the cell's output
 only after a change or a passed Check. The grader never restores work.
 
-## What a task shows
-
-- If your folder has no work on the task, it shows the notebook's, unless its seed differs from
-  yours. Your first change restores that work, but Check does not.
-- If the folder has an earlier stage of the same work, done here, the notebook's work is restored
-  immediately.
-- If the folder has different work, the task shows that, and My files offers the notebook's.
-
-On the website and after a rename, kubelab recognizes the notebook by its running cell. If several
-notebooks in the folder have that cell, My files offers their work. If the notebook is out of the
-kernel's reach, the first task asks whether its cell had work to restore. If the notebook was saved
-with cleared outputs, My files offers the work in Jupyter's checkpoint.
+See also: `docs/reference/student-work.md`.
 """
 
 from __future__ import annotations

@@ -3,25 +3,7 @@
 The comparison runs whenever files may have changed, so that a notice appears at the command that
 made the edit. A program that fails then attaches its error to the differences that caused it.
 
-## What an edit does
-
-kubelab compares the manifests, kubeconfigs and certificates with the ones that it generated. Each
-difference either takes effect or is named as not simulated, once after your command and in the
-component's log. Names, comments and the order of flags do not matter. A program reads its
-kubeconfig when it starts, so restart it with `crictl stop` after you edit that file.
-
-A wrong command, address, user, key or certificate causes the real error, which `crictl logs` or the
-client shows. Flags such as `--enable-admission-plugins`, `--client-ca-file` and
-`--kubelet-client-certificate` take effect too. These cases are less obvious:
-
-- A scheduler `--config` without `clientConnection.kubeconfig`: The scheduler exits, because it then
-  ignores `--kubeconfig`.
-- A snapshot restored with `--data-dir` into the directory of a running etcd: etcd serves it after a
-  restart. Restart the API server too, because of its caches.
-- etcd's directory moved or removed: etcd exits after 30 seconds and starts empty. One of several
-  members fails to start instead.
-
-Clients cannot follow the API server to another port, and the cluster's CA cannot be replaced.
+See also: `docs/reference/kubeadm.md`.
 """
 
 from __future__ import annotations

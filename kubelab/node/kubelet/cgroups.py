@@ -3,15 +3,7 @@
 A container sees its own cgroup at /sys/fs/cgroup. A node sees the hierarchy that the kubelet builds
 with the systemd driver: a slice for each QoS class and pod, and a scope for each container.
 
-## The files
-
-In a container, `/sys/fs/cgroup` has `cpu.max`, `cpu.weight`, `cpu.stat`, `memory.max` and
-`memory.current`. They follow the pod's resources, including a resize, and its usage. On a node, the
-same files are under `/sys/fs/cgroup/kubepods.slice`, by QoS class, pod and container. `crictl
-inspect` shows a container's `cgroupsPath`.
-
-The files are read-only. `cpu.weight` is converted linearly from CPU shares, so one core is 39. A
-slice adds up its running containers. `cpu.stat` counts throttled periods, but not their length.
+See also: `docs/reference/nodes.md`.
 
 Upstream: pkg/kubelet/cm (helpers_linux.go and qos_container_manager_linux.go).
 """

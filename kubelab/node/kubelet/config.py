@@ -4,22 +4,7 @@ The file is a KubeletConfiguration. Kubernetes' defaults apply if the file or a 
 Use `Cluster.write_file` to change it; the change takes effect the next time that `kubelet/<node>`
 starts. The flags in `FLAG_FIELDS` override the file.
 
-## What the settings do
-
-- `clusterDNS`, `clusterDomain`: New pods get them in `/etc/resolv.conf`.
-- `staticPodPath`: The old static pods stop. Every file there whose name does not start with a dot
-  is read. If two define the same pod, the last by name wins, so `a.yaml.bak` masks `a.yaml`.
-- `systemReserved`, `kubeReserved`, `evictionHard`: Once you set any of them, allocatable is the
-  capacity minus all three. Until then, the node reports the numbers of its manifest.
-- `maxPods`: The node's pod capacity changes.
-
-`DEFAULTS` lists the other fields, for eviction, image pulls, image garbage collection and backoff.
-
-On a kubeadm node, the kubelet also uses its binary, the runtime's socket, and the server, CA and
-client certificate in `kubelet.conf`. If one is wrong, the node becomes NotReady, and
-`journalctl -u kubelet` has the error. On other nodes, the kubelet has no kubeconfig and never
-exits: it reports an invalid configuration file and uses its defaults. On every node, it validates a
-static pod like any other Pod, and the journal names each manifest that it rejects.
+See also: `docs/reference/nodes.md`.
 
 Upstream: pkg/kubelet/apis/config, with its v1beta1 defaults. Only the fields in `DEFAULTS` are
 simulated.

@@ -4,50 +4,7 @@ Images are matched by the last segment of their name, without the registry and t
 kubelab's own images are matched by the last two (`kubelab/http`). Whatever is not simulated gets a
 stand-in that does what its manifest expects (see `generic.py`).
 
-## Add an image
-
-For a server with a fixed response, add its description to `node/programs/samples.yaml`. For
-anything else, write a `Program`, such as `HelloWorld` in `node/programs/catalog.py`, and return it
-from `image_program`. Its entrypoint, default command and tools go in `node/runtime/image_records`,
-and the name of its executable in `SERVERS`. To keep its memory in a saved cluster, define
-`save_state` and `restore_state`. To make misspelled tags fail to pull, add its versions to
-`VERSIONS` in `node/runtime/registry.py`.
-
-## Well-known images
-
-A server logs the arguments that it ignores. nginx exits if an option is invalid. Redis and agnhost
-exit if an option that they simulate has an invalid value.
-
-- `nginx`, `httpd`: They serve their files. `nginxinc/nginx-unprivileged` listens on 8080. nginx
-  applies `listen`, `server_name`, `location`, `root`, `alias`, `index`, `try_files`, `return`,
-  `proxy_pass`, `add_header`, `allow` and `deny`. It exits if a directive is unknown or misplaced,
-  and logs those that have no effect.
-- `postgres`, `mysql`, `mariadb`, `mongo`: They create users from their environment variables and
-  check passwords. If the data directory is a volume, the first password stays. `psql`, `mysql` and
-  `mongosh` log in, select a number and list the databases. Other queries are reported as not
-  simulated.
-- `redis`: It stores keys, and saves them to `/data` on SIGTERM and at its save points, which by
-  default means within an hour. With `--appendonly yes`, it saves after every write, to the same
-  `dump.rdb`. The commands `SAVE` and `BGSAVE` are not simulated. It also honors `--save`, `--port`,
-  `--requirepass` and `--replicaof`. A replica reads from its primary instead of keeping a copy.
-- `python`, `node` and other interpreters: Without a command or input, they exit with code 0.
-- Sample apps of tutorials: They serve kubelab's own short pages. A sample with a backend connects
-  to it for every page, even where the real app would not, so an unreachable Redis delays the voting
-  app's page by two seconds. WordPress and mongo-express log in to their database, but no sample
-  stores data. Paths that are not simulated return status 501.
-
-A container fails to start with "not a directory" if it mounts a directory on one of its image's
-files, or a file on a directory. A `subPath` that matches no key of its ConfigMap is a directory.
-Mounts of a `hostPath` are not checked, and neither are paths that the simulated image lacks, such
-as `httpd.conf`.
-
-Files larger than 10 MB from `dd`, `truncate` or `fallocate` have a size, which counts toward
-storage limits, but no contents. So do those from `head -c` on an endless input.
-
-`yes` and `cat /dev/urandom` never exit by themselves. They write up to 10 MiB (`yes`) or 32 MiB
-(a device) for `head` or `dd`, 16 KiB for `read`, 256 KiB for other commands and 2,000 bytes to a
-log. Then they say so, and only keep the CPU busy. A file that they write grows by 1 GiB every 10
-seconds.
+See also: `docs/reference/images.md`, `kubelab/RECIPES.md`.
 """
 
 from __future__ import annotations

@@ -4,21 +4,7 @@ The stand-in always reports that it is healthy, and as a webhook, it allows ever
 and its responses say that it is a stand-in. Its executables can be copied into another container,
 where they behave the same way.
 
-## What a stand-in does
-
-- It answers with the pod's name on the container's declared ports and on those of its probes and
-  hooks, with or without TLS, and refuses other ports.
-- If the container declares no ports, it answers on any TCP port. A well-known server, such as
-  Grafana, answers only on its usual ports, which it also opens beside declared ones.
-- It exits with code 0 after one second in an init container, a Job or a Helm hook. It does the same
-  in a container that has a command but no ports or probes, and is not always restarted.
-- A container with `stdin` and `tty`, but no command or ports, gets a shell.
-- A shell script runs, and an unknown command in it starts the stand-in. If the container is
-  expected to exit, all but the last one are skipped.
-
-An unknown image is assumed to contain `kubectl`, `openssl`, the database clients and Python.
-`kubectl` uses the pod's service account, so RBAC applies. Python runs `-m http.server` and small
-`-c` programs.
+See also: `docs/reference/images.md`.
 """
 
 from __future__ import annotations

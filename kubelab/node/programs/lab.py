@@ -3,36 +3,7 @@ variables.
 
 They exist for the exercises, much as `agnhost` exists for Kubernetes' tests.
 
-## Images and variables
-
-Times are in seconds.
-
-`kubelab/http`: Serves the pod's name at `/`, and also serves `/healthz`, `/ready` and `/env`.
-
-- `PORT`: The port to listen on. The default is 8080.
-- `START_DELAY`: Waits this long before listening.
-- `FAIL_AFTER`: Returns status 500 from this time on.
-- `RECOVER_AFTER`: Stops returning status 500 at this time.
-- `CRASH_AFTER`: Exits with code 1 at this time.
-
-`kubelab/crash`:
-
-- `CRASH_AFTER`, `EXIT_CODE`: Exits at this time (by default immediately) with this code (by default
-  1).
-
-`kubelab/job`:
-
-- `DURATION`, `EXIT_CODE`: Works for this long (by default 1 second) and exits with this code (by
-  default 0).
-- `FAIL_TIMES`: Fails this many attempts, then succeeds.
-- `FAIL_INDEX`: Fails for this completion index of an indexed Job.
-
-`kubelab/sleep`: Runs until it is stopped.
-
-All four:
-
-- `TERM_DELAY`: Takes this long to exit after SIGTERM.
-- `IGNORE_SIGTERM`: Ignores SIGTERM if set to `true`.
+See also: `docs/reference/images.md`.
 """
 
 from __future__ import annotations

@@ -1,19 +1,6 @@
 """What nginx's `proxy_pass` does to the headers of a request and of its response.
 
-## What the proxy simulates
-
-nginx relays headers in both directions and logs each request. It applies `proxy_set_header`,
-`underscores_in_headers` and, without regular expressions, `proxy_redirect`. The usual variables
-work, including `$http_NAME`, and the log names those that do not. For a sidecar, use `localhost` or
-another name in the pod's `/etc/hosts`.
-
-The servers of an `upstream` take turns, with `weight`, `backup` and `down`, and a request that gets
-no response goes to the next one. A failure is not remembered, as with `max_fails=0`. With another
-method, such as `ip_hash`, only the first server is used.
-
-The log points out two differences. This nginx waits 5 seconds for a response, instead of 60. It
-also looks up the host for each request, so it follows a recreated Service and fails without DNS,
-whereas a real one keeps the address until it is reloaded.
+See also: `docs/reference/images.md`.
 
 Upstream: ngx_http_proxy_module.c in nginx.
 """

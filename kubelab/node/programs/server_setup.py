@@ -2,21 +2,7 @@
 
 As root, each prepares its files and then runs its workers as another user.
 
-## Capabilities and directories
-
-- As root, nginx needs CHOWN, SETGID and SETUID. It must be able to write `/var/cache/nginx` and
-  `/run`, or only `/tmp` for `nginx-unprivileged`.
-- As root, httpd needs SETGID and SETUID. It must be able to write `/usr/local/apache2/logs`.
-- As root, PostgreSQL needs its entrypoint, which needs CHOWN, SETGID and SETUID. It must be able to
-  write `/var/run/postgresql`, and a data directory that it owns and that starts empty. Version 18,
-  which is also `latest`, refuses a volume on `/var/lib/postgresql/data` unless `PGDATA` is set.
-- MySQL, MariaDB and MongoDB need the same capabilities. They must be able to write the data
-  directory, `/tmp` and the directory of the socket.
-- Redis needs those capabilities before version 8. With `--appendonly yes`, it must be able to write
-  `/data`.
-
-A vendor's image is not checked, and neither are paths that an option or a configuration file could
-move.
+See also: `docs/reference/images.md`.
 
 Upstream: ngx_create_paths and ngx_worker_process_init in nginx, and mod_unixd in httpd.
 """

@@ -4,22 +4,7 @@ kubelab knows a manifest, the contents of ConfigMaps and Secrets, and a listed i
 `find_gap` decides for any missing file whether its absence is such a fact. A container keeps the
 first gap that it has run into, because a script may fail only many lines later.
 
-## What kubelab does not know
-
-- What a stand-in or a skipped command would have written: nginx serves an empty volume after an
-  `alpine/git` init container.
-- An image's other files, owners and accounts: A script edits `httpd.conf`, or runs `chown app` in
-  an unknown image.
-- The kernel's and the node's system files: A script reads `/proc/sys/kernel/hostname`, or a pod
-  mounts a socket.
-- The internet: A script downloads from a site other than `example.com`.
-- A file that a simulated server does not read: `/etc/nginx/templates` or `httpd.conf` is mounted.
-- What an nginx directive without effect would answer: A probe relies on `rewrite` or `stub_status`.
-- Every code name of a system, and every publisher's images: `ubuntu:lunar` and
-  `registry.k8s.io/spark` are taken for mistakes.
-- What another publisher's image runs: `acme/redis` runs the stock Redis, which is only a guess.
-
-If a loop's `sleep` has failed ten times, each further pass takes one second, with a notice.
+See also: `docs/reference/images.md`.
 """
 
 from __future__ import annotations

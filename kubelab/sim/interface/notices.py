@@ -5,19 +5,7 @@ advice. It goes to stdout, since Jupyter shows stderr like an error. A script ge
 stderr, but only once for each topic and cluster. Python's own warnings would stop programs that
 treat them as errors, and would store the kernel's process ID in the notebook.
 
-## What depends on the caller
-
-A few methods help a person in ways that would change the timing of a replay. They ask
-`is_called_by_user` whether their direct caller is outside the package. A cell, a test and a
-teacher's `checks.py` are outside, and a built-in check is inside.
-
-- On a new cluster, an outside request about nodes first waits until they are Ready, for at most two
-  simulated seconds (`cluster/startup.py`).
-- An outside call of `view.change` resolves a pod's name, and takes the view's output along
-  (`views/core/view.py`).
-- Outside calls get notices, such as the advice to call `c.settle()`. Some stay silent if kubelab
-  has itself called that code, which `is_called_back` finds out from the rest of the stack. Use that
-  function only for notices, never for a result.
+See also: `docs/architecture.md`.
 """
 
 from __future__ import annotations

@@ -4,15 +4,7 @@ A component only adds to a tally when something happens. Its `collect_metrics` r
 its current state when it is scraped. Tallies are part of its memory, so they follow forks and
 rewinds, outlast discarded history, and start again from zero when the component restarts.
 
-## What the metrics count
-
-- A counter returns to zero only when its component, container or node restarts, or when a saved
-  cluster is opened. Heartbeats that a long `c.run` skips are not counted.
-- Durations are simulated time, which passes on links and slow disks. Computing takes none, so
-  queues are usually empty unless you step through events or inject a fault. etcd reports fsync
-  durations only while its disk is slow.
-- A node uses 20m of CPU and 200 MiB in addition to its pods, both here and in `kubectl top`.
-- The container runtime and probes have no metrics.
+See also: `docs/reference/monitoring.md`.
 
 Upstream: prometheus/client_golang and k8s.io/component-base/metrics.
 """

@@ -8,15 +8,7 @@ frozen cluster.
 The clock also lets a cluster run indefinitely. It trims the history, and it treats a jump of the
 real time as a suspend, because simulating a whole night would block all clients for minutes.
 
-## Sleep and changes of the clock
-
-If real time jumps ahead by more than 40 seconds, as when a laptop wakes up, the cluster's clock
-jumps too, and only the last ten seconds are simulated. Nodes stay Ready, and missed deadlines take
-effect within a minute.
-
-Simulated time never runs backward, so setting the computer's clock back leaves timestamps in the
-future. A background cluster that is less than ten minutes ahead runs 20% slower until it is on
-time.
+See also: `docs/reference/serving.md`.
 """
 
 from __future__ import annotations

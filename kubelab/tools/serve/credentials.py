@@ -5,18 +5,7 @@ The CA certificate and the token go into a kubeconfig that only its owner can re
 are real secrets, so they come from the operating system's random source and never enter the
 simulation, which sees only the user's identity.
 
-## Accepted credentials
-
-- The administrator's token in the kubeconfig.
-- Client certificates that this cluster issued for a CertificateSigningRequest while it was being
-  served. They expire by the cluster's clock. One that was signed on a simulated node with `ca.key`
-  works only inside the simulation.
-- Service account tokens that this cluster issued while it was being served. A token from before
-  `c.serve()`, from a fork or from another cluster with the same seed gets a 401 response, so create
-  a new one with `kubectl create token`.
-
-Bootstrap tokens work only inside the simulation. A request without credentials is treated as
-`system:anonymous`.
+See also: `docs/reference/serving.md`.
 
 Upstream: kubeadm's `certs` and `kubeconfig` phases.
 """

@@ -4,23 +4,7 @@ From a sandboxed page, a browser sends Jupyter's login cookie only when it navig
 Jupyter rejects all other requests. The app's style sheets, scripts and images are therefore
 embedded in the page, and its POST forms travel as GET requests. Links get the proxy's path prefix.
 
-## What works through the proxy
-
-An app behind the proxy shares Jupyter's origin, so kubelab serves it under a Content Security
-Policy sandbox without `allow-same-origin`. The app never receives Jupyter's cookies, the
-`Authorization` and `Referer` headers, or the query parameters `token` and `_xsrf`. Only common
-headers and the app's own cookies get through.
-
-A sandboxed page can use your login only for following links, so kubelab adapts each page:
-
-- Links and redirects work, including those that start with `/`.
-- Style sheets, scripts and images in tags are embedded in the page, up to 50 files and 10 MB.
-- POST forms reach the app as POST, but the browser sends them as GET, so their values appear in
-  its history. Use no real passwords.
-- `fetch`, file uploads, `localStorage`, and files that a style sheet or script loads do not work.
-
-HTTPS ports and Ingress rules with a host name need curl. A port of the real `kubectl port-forward`
-gets the same sandbox, but its pages are not adapted.
+See also: `docs/reference/lab-sheets.md`.
 """
 
 from __future__ import annotations

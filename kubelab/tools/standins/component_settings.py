@@ -1,15 +1,6 @@
 """The component settings that minikube's `--extra-config` and kind's patches ask for.
 
-## What can be set
-
-`--extra-config` configures a new or an existing cluster. `kubeadmConfigPatches` can set
-`extraArgs`, `kubeletExtraArgs`, and the fields of `KubeletConfiguration` and
-`KubeProxyConfiguration`. Both accept the kubelet's and kube-proxy's simulated settings, and the
-flags that this module lists, such as `enable-admission-plugins` and `service-node-port-range`.
-
-They are written to the nodes' files and to kube-proxy's ConfigMap, and the components are
-restarted. The cluster has booted by then, so flags that change its addresses or need extra files
-are reported and skipped.
+See also: `docs/reference/nodes.md`.
 """
 
 from __future__ import annotations

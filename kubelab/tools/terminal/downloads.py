@@ -4,14 +4,7 @@
 results are recorded along with the files from the notebook's folder. kubectl only reads those
 copies, so a script or a replay never downloads anything.
 
-## Limits
-
-The response must parse as Kubernetes objects. One input can download 20 URLs and 10 MB, or 1 MB in
-a task. A download that breaks off or takes more than a minute is an error, and nothing of it is
-applied. A server error is retried twice.
-
-Only a URL in the typed line counts: scripts, kustomizations, `%%experiment` cells, packs, links,
-pods, nodes and `curl` download nothing.
+See also: `docs/reference/terminal.md`.
 """
 
 from __future__ import annotations

@@ -6,22 +6,7 @@ result is recorded and passed to `store_copies`, so a replay needs nothing but t
 In an `%%experiment` cell, kubectl can also name files that must not be recorded, such as hidden
 ones. `LoanReader` reads those, and `lend_files` provides them for one command.
 
-## Which files are copied
-
-- kubectl's file flags, `<`, and the files of tools such as `cat`, `grep`, `sed` and `vi`: The file
-  is copied. Patterns, variables and aliases work, but paths that a script or `sh -c` contains, or
-  that another command prints, are not followed.
-- A folder: `-f` copies its manifests, and with `-R` those of its subfolders. `-k` copies what the
-  kustomization lists, `--from-file` all its files, and `kubectl cp` also its subfolders.
-- `docker build` and `minikube image build`: The folder is copied, without hidden files, notebooks,
-  saved work and what `.dockerignore` excludes.
-- Keys, kubeconfigs and files such as `passwords.csv`: `.` and `*` leave them out, until a command
-  names them. In a task, a line that names a private key or a kubeconfig with a login, or a folder
-  with one, is refused.
-- A hidden path, or one that leads outside the folder, even through a link: It is refused.
-- More than 1 MB or 2,000 files for one command: The file or folder is refused as a whole.
-- `>`, `sed -i`, `rm` and the editor: They change only the copy. If you then change the real file,
-  it replaces the copy.
+See also: `docs/reference/terminal.md`.
 """
 
 from __future__ import annotations

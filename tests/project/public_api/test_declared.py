@@ -18,7 +18,6 @@ from tests.project.public_api.declared import (
 )
 from tests.support.make_outputs import list_notebooks
 from tests.support.tidy import ROOT
-from website.reference import include_docstrings
 
 CURRENT = read_declared_names()
 STARTERS = sorted(Path(starters.__file__).parent.glob("*.py"))
@@ -34,7 +33,7 @@ def test_the_manual_and_the_notebooks_use_only_declared_names():
     pages = [ROOT / "README.md", *ROOT.glob("docs/**/*.md"), *ROOT.glob("notebooks/**/*.md")]
     pages += [*STARTERS, *ROOT.glob("kubelab/*.md"), ROOT / "tests/README.md"]
     pages.append(ROOT / "website/README.md")
-    texts = {path: include_docstrings(path.read_text("utf-8")) for path in pages}
+    texts = {path: path.read_text("utf-8") for path in pages}
     texts |= {path: join_cells(path.read_text("utf-8")) for path in list_notebooks()}
     undeclared = {
         str(path): names

@@ -3,16 +3,7 @@
 Errors are reported with their file and line. Throughout an item and the pack's files, `$name` is
 replaced with a value that the seed picks from `vary`. Any other `$…` is left unchanged.
 
-## Details of the views
-
-- `api_server` follows one request of `then`, and prefers a refused one.
-- `request` shows how the Service's rules change, if `then` sends nothing from a pod.
-- In a question with `terminal`, the learner experiments in `practice` or the playground while time
-  runs, and sees the map only after answering. Options are judged on the starting cluster. The
-  verdict adds the `conclusion`, and links the `notebooks`. The pack `which-is-down` has examples.
-- A task with `terminal` shows only its text, its goals and a terminal. There is no workbench,
-  `story` is refused, and a failed check names only its goal, so only the hints point to the cause.
-  It cannot be combined with `manifests`.
+See also: `docs/reference/packs.md`.
 """
 
 from __future__ import annotations

@@ -3,32 +3,7 @@
 Every check has exactly one type, such as `wait`, `kubectl` or `curl`, and each type has its own
 options. This module validates them, and `checks.py` runs them.
 
-## Details of the checks
-
-kubectl runs in the task's initial namespace, as the administrator unless a flag selects a user. The
-setup's contexts and users keep their initial definitions, unless they cannot log in, or a check
-uses `config view` or `auth whoami`. What a task asks for anew may also be built in the learner's
-current namespace, but an absence or a repair counts only in the task's.
-
-- `wait`: Without `-n`, it uses `default`.
-- `kubectl`: If the check has expectations, the exit status of a command that prints something is
-  ignored. `least` and `most` take a number, or a quantity such as `256Mi`. No output counts as 0,
-  except that an unset field of a `spec` fails `most`. With `fails`, the command's error must
-  contain that text.
-- `result`: A lesson's `predict` cannot use it, because the learner's cells run the commands.
-- `shows`: It also takes `lacks` and `count`.
-- `curl`: `unknown` means that the name does not resolve, a body is matched with a regular
-  expression, and `times` repeats the request. From `internet`, the host of an HTTPRoute or else of
-  an Ingress resolves to its address. With `certificate`, a rule without a host counts too. An
-  `https` URL needs `certificate: SECRET`, whose `tls.crt` the client trusts and verifies.
-- `access`: Each entry has verbs, resources and a namespace. A permission in `cannot` must be
-  missing even for a single object, unless a `kubectl` check names that object with the same `--as`.
-  `limit` applies to every namespace, and `*` in it stands for any verb or resource.
-- `same`: Without a JSONPath, the object must not have been replaced, and its `spec` and `data` must
-  be unchanged.
-- `failed_requests`: Start the requests with `load`, in `after` or the setup. The learner's own
-  loads are then stopped and left out. With `last: 20s`, only the last 20 seconds count.
-- `rebuild`: The files are applied with `kubectl apply -f shop/`.
+See also: `docs/reference/packs.md`.
 """
 
 from __future__ import annotations

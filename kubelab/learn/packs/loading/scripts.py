@@ -6,21 +6,7 @@ documents and `$(kubectl …)`. It can also use `etcdctl`, `helm`, `openssl`, `s
 that follows `!` must fail. `etcdctl watch` may end in `&`. Other shell syntax (`|`, `>`, `;`) is
 rejected, so that a script behaves the same when it is pasted into a real shell.
 
-## Details of the commands
-
-- `await_probes app=web`, in a check, waits as long as the slowest probe of those pods needs to
-  fail, up to an hour.
-- `add_machine NAME` adds a machine that can join a kubeadm cluster.
-- `etcdctl` cannot read or write files. Give a key a lease by ending the line with
-  `--lease=$(etcdctl lease grant 8 | cut -d' ' -f2)`. `etcdctl watch KEY &` leaves a watch open. In
-  `etcdctl` and fault commands, the variables `$leader`, `$follower`, `$follower2` and so on name
-  the etcd members that have these roles when the script begins.
-- `helm` has `install`, `upgrade`, `rollback`, `uninstall` and the commands that show releases and
-  charts. They run the real Helm on a chart directory that is listed under `files`. Where Helm is
-  missing, as in the browser, sessions and self-tests skip the item. Helm takes real time, so the
-  item's trace differs from run to run.
-- `openssl` works as in the terminal. `kubectl` can read the files that it writes until the script
-  ends. The learner does not get them.
+See also: `docs/reference/packs.md`.
 """
 
 from __future__ import annotations

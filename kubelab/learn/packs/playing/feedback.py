@@ -2,27 +2,7 @@
 
 Only the first failure is explained, because later ones usually follow from it.
 
-## What a failed check reports
-
-An entry of `report` has one of these forms:
-
-- `pods -l app=web` (one kind, with `-l` or `-n`): Missing objects, or the root cause of an
-  unhealthy object or a failed `curl`. For a Service, this includes a `targetPort` on which nothing
-  listens. If there is no problem, the next entry is used. Do not use this form in a troubleshooting
-  task, because it reveals the cause.
-- `pods -l app=web {STATUS} {NODE}`: These columns of `kubectl get -o wide`. With `{RESTARTS}`, a
-  container that has restarted is reported instead, with its liveness probe.
-- `service web {.spec.selector}`: These fields.
-
-In a task with `manifests`, correct files can fail because an earlier attempt left something in the
-cluster. If the learner has done more than apply the files once, a failed Check therefore also tests
-them on a new cluster. The goal remains unmet until the learner cleans up. `kubelab grade` skips
-this extra test.
-
-Without `report`, a check says why an object is not ready, for example that its image does not
-exist. It hides that cause in an incident, in the domain `troubleshooting`, and if the cluster
-starts out broken. A command with `-o go-template='…'` reports the template's output, and one with a
-simple `-o jsonpath` names its fields.
+See also: `docs/reference/packs.md`.
 """
 
 from __future__ import annotations

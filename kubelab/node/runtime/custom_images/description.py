@@ -5,75 +5,7 @@ A description contains no code. Its text can contain placeholders such as `{{ en
 
 Kubernetes has no equivalent.
 
-## The fields of a description
-
-Times are written as `500us`, `5ms`, `2s` or `1m`. All fields are optional, except for a route's
-`path` and a call's `url`.
-
-The image has these fields:
-
-- `ports`: The TCP ports to listen on. An image without ports exits after `startup` in a Job or an
-  init container.
-- `startup`: The time until it listens.
-- `cpuPerRequest`: The CPU time of one request.
-- `cpu`, `memory`: Constant usage, such as `50m` and `64Mi`. A container with a lower memory limit
-  is OOM-killed.
-- `env`: Default values of environment variables.
-- `requiredEnv`: Variables that must be set. Otherwise, the container exits with code 1.
-- `user`: A UID, or a name, which gets the UID 1000. The default is 0.
-- `entrypoint`, `cmd`: The image's command line, as lists, or as a string for the shell. The
-  described program is called `app`, as in `entrypoint: [app]`, and a script in `files` can start
-  it. With either field, the image contains only `app`, its `files` and Alpine's tools, so a
-  mistyped name fails.
-- `format`: `2` if the description has `entrypoint`, `cmd` or a named `user`.
-- `files`: The contents of files, by absolute path.
-- `logs`: Lines that are logged at startup.
-- `missingTags`: Tags that fail with ErrImagePull.
-- `routes`: The first matching route responds, and other paths get 404. Without routes, every path
-  returns the pod's name.
-
-A route has these fields:
-
-- `path`, `method`, `port`: The requests that it matches. A path that ends with `*` is a prefix.
-- `status`, `headers`, `body`: The response. The default status is 200.
-- `delay`, `cpuPerRequest`: Time spent waiting without using the CPU, and this route's own CPU time.
-- `log`: A line that is logged for each response, except to probes and the bulk of a load.
-- `calls`: Requests to other services, which are made in order before the response.
-
-A call has these fields:
-
-- `url`: `http://HOST/PATH` for a GET request, or `tcp://HOST:PORT` for a connection.
-- `timeout`: The default is `2s`. A call fails if it gets no response in time, or a status of 500 or
-  higher.
-- `required`, `errorStatus`: If a required call fails, the route responds with `errorStatus`. The
-  defaults are `true` and 502.
-- `retries`, `backoff`: How often a failed call is repeated, up to 10, and the pause before the
-  first retry, which doubles each time. Both default to 0.
-- `name`: Makes the call's response available as `{{ calls.NAME }}`. It is `unavailable` if an
-  optional call failed.
-
-Bodies, headers, log lines and URLs can contain the placeholders `{{ env.NAME }}`,
-`{{ file /PATH }}`, `{{ pod.name }}`, `{{ pod.namespace }}`, `{{ pod.ip }}` and `{{ image.tag }}`.
-In a route, they can also use `{{ request.method }}`, `{{ request.path }}` and
-`{{ request.client }}`. Files are read for each request, so a mounted ConfigMap takes effect when it
-changes. Placeholders are plain lookups, without expressions.
-
-## Fields that make an image misbehave
-
-These fields apply to single requests, probes and loads. Set them on the image or, except for the
-last two, on a route.
-
-- `errorRate`, `errorStatus`: The share of requests that fail at random without making their calls,
-  as `0.2` or `20%`. The default status is 500.
-- `slowRate`, `slowDelay`: The share of requests that wait longer, and by how much.
-- `cpuDistribution`: `constant`, or `exponential` with `cpuPerRequest` as the mean.
-- `memoryPerRequest`: Memory that each request leaks, such as `100Ki`. It uses none of your
-  machine's memory.
-- `finishAbandoned`: Whether the server works on a load's requests for up to 30 seconds after their
-  clients have given up. The default is `false`.
-- `memoryPerSecond`: Memory that leaks even without requests.
-- `workers`: How many requests each port handles at a time, up to 1,000. A worker stays occupied
-  during delays and calls.
+See also: `docs/reference/own-images.md`.
 """
 
 from __future__ import annotations

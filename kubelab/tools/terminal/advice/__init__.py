@@ -12,17 +12,5 @@ the apiVersion and kind, `placement` unknown fields, and `shapes` values of the 
 `refusals` covers what fits the schema but fails validation. `arguments` covers the words and
 flags of a command, `targets` the objects that it names, and `patches` the text of `kubectl patch`.
 
-## Improve the message for a learner's mistake
-
-- kubectl refuses a manifest: This package. Take the advice from the schema, leave Kubernetes' own
-  error as it is, and add the mistake to `tests/tools/terminal/first_app.py`.
-- kubectl refuses a flag, a name or a patch: `tools/terminal/advice/arguments.py`, `targets.py` or
-  `patches.py`. Add the mistake to `tests/tools/terminal/test_command_advice.py`.
-- The manifest is accepted, but a goal fails: The check's `report`.
-  `learn/packs/playing/settings.py` says what a field's value does, and `explain/health` why a pod
-  is stuck.
-- The files are right, but an earlier try has left something behind:
-  `learn/packs/playing/leftovers.py`, which tries the files on a new cluster.
-
-A message must never change a mark, or show the learner a regular expression.
+See also: `kubelab/RECIPES.md`.
 """

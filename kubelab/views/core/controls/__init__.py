@@ -5,8 +5,5 @@
 the controls that all views share. `rehearsal.py` runs a control's commands on a fork,
 for a preview.
 
-## Add an action to an object's menu
-
-Add a `Control` to `_list_object_controls` in `kubelab/views/core/controls/objects.py`, with the
-command that it runs. Set `shows_output` if the command is run for what it prints.
+See also: `kubelab/RECIPES.md`.
 """

@@ -125,8 +125,9 @@ def plan_create(
     if (
         kind.built_in_name == "ServiceAccount"
         and pending.request.user == "system:kube-controller-manager"
-    ):
-        # Recorded attempts refer to generated names, so these accounts must not shift them.
+    ) or obj["metadata"].get("name") == "v1beta1.gateway.networking.k8s.io":
+        # Recorded attempts refer to generated names, so these accounts and the APIService of the
+        # Gateway add-on's second version must not shift them.
         chance = server.world.get_rng(f"{server.name}/roles")
     metadata = merge_fields(
         obj["metadata"],

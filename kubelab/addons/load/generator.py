@@ -163,7 +163,7 @@ class LoadGenerator(Component):
 
     def before_event(self, target: str, verb: str) -> None:
         """Play requests up to the present if the event that is about to be handled affects them."""
-        role = target.partition("/")[0]
+        role, _, node = target.partition("/")
         verbs = CHANGES_PATHS.get(role, ())
         if verbs is None or verb in verbs:
             self.catch_up()
@@ -174,10 +174,12 @@ class LoadGenerator(Component):
         elif role in CHANGES_TARGETS:
             self.catch_up()
             self.router.forget_routes()
+        if role == "runtime":
+            self.router.forget_targets(node)
 
     def after_event(self, target: str, detail: dict[str, object]) -> None:
         """Forget what servers have responded if the event that has just run can change that."""
-        if not self.router.responses:
+        if not (self.router.responses or self.router.targets):
             return
         if EFFECT_KEY in detail or REPLACED_KEY in detail:
             # Files can be shared between pods, and between nodes.

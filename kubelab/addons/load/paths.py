@@ -176,8 +176,9 @@ class PathFinder:
         kernel: Kernel = self.world.components[f"kernel/{node}"]
         kernel.ensure_rules()
         # A Service with session affinity remembers this first, truly random choice, so that the
-        # scripted walks then find only one branch.
-        _traverse_rules(kernel, packet, self.chance, local, [])
+        # scripted walks then find only one branch. No Service has the address of a pod.
+        if packet.destination not in kernel.pods:
+            _traverse_rules(kernel, packet, self.chance, local, [])
         untried: list[tuple[int, ...]] = [()]
         while untried:
             script = _ScriptedRandom(untried.pop())

@@ -13,6 +13,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from functools import lru_cache
 from itertools import accumulate, pairwise
+from math import inf
 from typing import TYPE_CHECKING, NamedTuple
 from urllib.parse import urlsplit
 
@@ -192,6 +193,14 @@ class CachedResponse(NamedTuple):
     is_steady: bool
 
 
+class CachedTarget(NamedTuple):
+    """A target whose program changes only in an event of its runtime, or with its files."""
+
+    destination: Destination
+    target: RouteTarget
+    expires_ns: float
+
+
 def parse_destination(
     client: Client,
     url: str,
@@ -253,14 +262,21 @@ class Router:
         self.known_names: dict[tuple[str, str], Resolution] = {}
         # By pod, and then by container, port and request.
         self.responses: dict[str, dict[tuple[str, int, HttpRequest | None], CachedResponse]] = {}
+        # By node, and then by the destination's key, address and port. They outlast the routes,
+        # which are put together again every second.
+        self.targets: dict[str, dict[tuple[str, str, int], CachedTarget]] = {}
 
     def forget_routes(self) -> None:
-        """Discard the targets, because a program or its settings may be about to change."""
+        """Discard the routes, because a name, a proxy or a program may be about to change."""
         self.routes = {}
+
+    def forget_targets(self, node: str) -> None:
+        """Look at the programs of a node again, because its runtime is about to handle an event."""
+        self.targets.pop(node, None)
 
     def forget_responses(self) -> None:
         """Ask the programs again, because a file, a process or a database has changed."""
-        self.routes, self.responses = {}, {}
+        self.routes, self.targets, self.responses = {}, {}, {}
 
     def forget_unsteady_responses(self, pod: str) -> None:
         """Ask a pod's programs again if they have a state, because one of them has just run."""
@@ -270,14 +286,15 @@ class Router:
 
     def forget_paths(self) -> None:
         """Discard the paths too, because rules, addresses or links may be about to change."""
-        self.routes, self.paths = {}, {}
+        self.routes, self.targets, self.paths = {}, {}, {}
 
     def expire(self) -> None:
         """Discard everything that has been cached for too long."""
         now = self.generator.now
         self.forget_routes()
         if now >= self.paths_expire_ns:
-            self.paths, self.paths_expire_ns = {}, now + PATH_SECONDS * SECOND
+            self.forget_paths()
+            self.paths_expire_ns = now + PATH_SECONDS * SECOND
             current = (
                 (pod, {key: one for key, one in cached.items() if one.expires_ns > now})
                 for pod, cached in self.responses.items()
@@ -310,7 +327,7 @@ class Router:
 
     def reconnect(self, target: RouteTarget, destination: Destination) -> RouteTarget | None:
         """Return the current target of an open connection, or None if its server has closed it."""
-        current = self._build_target(target.path, destination)
+        current = self._get_target(target.path, destination)
         return (
             current if current.container == target.container or current.error == "timeout" else None
         )
@@ -491,7 +508,7 @@ class Router:
             # Clients use the first address, and CoreDNS shuffles those of a headless Service.
             addresses = tuple(sorted(a for a in addresses if (":" in a) == (":" in addresses[0])))
         paths = [path for a in addresses for path in self._find_paths(client, a, destination.port)]
-        targets = [self._build_target(path, destination) for path in paths]
+        targets = [self._get_target(path, destination) for path in paths]
         weights = [path.probability for path in paths]
         route = _build_route(destination, targets, weights, all(path.in_turn for path in paths))
         return route._replace(lookup=lookup)
@@ -566,7 +583,7 @@ class Router:
                     for p in self._find_paths(client, *place)
                 ]
                 why = f"Service {backend.namespace}/{backend.service} has no ready endpoints"
-                group = [self._build_target(path, sent) for path in paths] or [
+                group = [self._get_target(path, sent) for path in paths] or [
                     build_error_target(503, why)
                 ]
             targets += group
@@ -604,6 +621,15 @@ class Router:
     def _get_kernel(self, node: str) -> Kernel:
         kernel: Kernel = self.generator.world.components[f"kernel/{node}"]
         return kernel
+
+    def _get_target(self, path: NetworkPath, destination: Destination) -> RouteTarget:
+        """Return what happens to a request at the end of a path."""
+        known = self.targets.get(path.nodes[-1])
+        cached = known and known.get((destination.key, path.address, path.port))
+        if cached and cached.expires_ns > self.generator.now:
+            if cached.target.path == path and cached.destination == destination:
+                return cached.target
+        return self._build_target(path, destination)
 
     def _build_target(self, path: NetworkPath, destination: Destination) -> RouteTarget:
         """Find out what happens to a request at the end of a path."""
@@ -683,9 +709,12 @@ class Router:
             )
         if process.custom is not None and isinstance(program, GenericProgram):
             self.has_apps, target = True, target._replace(is_stand_in=True)
-        work = runtime.declared_work(container, port, request)
+        work, expires_ns = runtime.declared_work(container, port, request), inf
         if work is None:
-            observed = self._profile_program(runtime, container, port, destination)
+            response = self._profile_program(runtime, container, port, destination)
+            # A probe can change a program that has a state, without an event of the runtime.
+            is_lasting = response.is_steady and program is not None
+            observed, expires_ns = response.result, response.expires_ns if is_lasting else 0
             if isinstance(observed, str):
                 what = {
                     "timeout": "does not respond",
@@ -705,7 +734,7 @@ class Router:
                 if call.required:
                     reason = f"{target.pod} calls the invalid URL {call.url}"
                     return target._replace(status=call.error_status, reason=reason)
-        return target._replace(
+        target = target._replace(
             container=container.id,
             cost=resource_usage.request_cost(container, work),
             delay=target.delay + work.delay,
@@ -714,19 +743,25 @@ class Router:
             behavior=behavior,
             workers=workers,
         )
+        known = self.targets.setdefault(target.node, {})
+        key = (destination.key, target.path.address, port)
+        known[key] = CachedTarget(destination, target, expires_ns)
+        return target
 
     def _profile_program(
         self, runtime: Runtime, container: Container, port: int, destination: Destination
-    ) -> RequestWork | str:
-        """Learn what a program does by giving it one request. Return its work or an error."""
+    ) -> CachedResponse:
+        """Learn what a program does by giving it one request."""
         request, now = destination.request, self.generator.now
+        token = (container.id, port, "TCP")
+        is_steady = runtime.is_steady(token)
+        expires_ns = now + RESPONSE_SECONDS[is_steady] * SECOND
         if request is None:
-            return RequestWork()
+            return CachedResponse(RequestWork(), expires_ns, is_steady)
         known = self.responses.setdefault(container.pod, {})
         cached = known.get((container.id, port, request))
         if cached is not None and cached.expires_ns > now:
-            return cached.result
-        token = (container.id, port, "TCP")
+            return cached
         reply = runtime.serve(token, request, (destination.client.address, 0))
         result: RequestWork | str
         if reply is NoAnswer:
@@ -747,10 +782,8 @@ class Router:
             result = "reset"
         else:
             result = "tls" if request.tls and not reply.tls else RequestWork(status=reply.status)
-        is_steady = runtime.is_steady(token)
-        expires_ns = now + RESPONSE_SECONDS[is_steady] * SECOND
-        known[container.id, port, request] = CachedResponse(result, expires_ns, is_steady)
-        return result
+        cached = known[container.id, port, request] = CachedResponse(result, expires_ns, is_steady)
+        return cached
 
 
 def get_hops_to(target: RouteTarget) -> tuple[Hop, ...]:

@@ -16,13 +16,12 @@ from typing import Literal, NamedTuple, Protocol
 
 from kubelab.api.objects import Obj, get, labels_of, namespace_of
 from kubelab.network.addresses import is_address
+from kubelab.network.dns.plain_wire import PLAIN_NAME
 from kubelab.network.dns.wire import import_dnspython
 from kubelab.network.payloads import ResourceRecord
 
 DNS_PORT = 53
 REVERSE_ZONES = ("in-addr.arpa.", "ip6.arpa.")
-# Such a name needs no escapes. Checking for it avoids importing dnspython while a cluster boots.
-PLAIN_NAME = re.compile(r"\.|(?=.{1,254}$)([A-Za-z0-9_*-]{1,63}\.)+")
 ZONE_KEY = re.compile(
     r"(?:(dns|tls|quic|grpc|https3?)://)?(.*?)(?::([+-]?[0-9]{1,18}))?", re.DOTALL
 )
@@ -167,6 +166,7 @@ def join_name(labels: str, zone: str) -> str:
 
 def normalize_name(text: str) -> str:
     """Return a name in absolute form and with any escapes, or an empty string if it is invalid."""
+    # This avoids importing dnspython while a cluster boots.
     if PLAIN_NAME.fullmatch(name := to_fqdn(text)):
         return name if text else ""
     dns = import_dnspython()

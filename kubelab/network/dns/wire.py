@@ -2,7 +2,7 @@
 
 dnspython does the encoding, while the rest of kubelab works with simple tuples. Clients often
 repeat a query with a different ID, so recent messages are cached without their IDs. dnspython is
-imported on first use, because many clusters never send a DNS query.
+imported on first use, because many clusters send only the messages of `plain_wire.py`.
 
 Invariant: malformed bytes never raise an exception. `read_query` reports how a server should
 respond to them.
@@ -15,6 +15,8 @@ from __future__ import annotations
 from functools import lru_cache
 from typing import Any, NamedTuple
 
+from kubelab.network.dns import plain_wire
+from kubelab.network.dns.plain_wire import PlainMessage
 from kubelab.network.payloads import ResourceRecord
 
 # The maximum size of a UDP response, unless the client advertises a larger one.
@@ -29,8 +31,11 @@ RCODES = (
 # The length of the ID at the start of a message.
 ID_BYTES = 2
 NO_ID = bytes(ID_BYTES)
+# The flags of a header, and the bits that hold its opcode and its rcode.
+QR, AA, TC, RD, RA, AD, CD = 0x8000, 0x400, 0x200, 0x100, 0x80, 0x20, 0x10
+OPCODE_BITS, RCODE_BITS = 0x7800, 0xF
 # The TC flag, in the byte that follows the ID.
-TRUNCATED = 0x02
+TRUNCATED = TC >> 8
 # The size of each cache of encoded or decoded messages.
 MAX_CACHED_MESSAGES = 256
 # The EDNS DO flag, and the options that a response echoes unchanged: NSID, EXPIRE, COOKIE,
@@ -101,7 +106,6 @@ def import_dnspython() -> Any:
     """Import dnspython and return its top-level module."""
     import dns.edns
     import dns.exception
-    import dns.flags
     import dns.message
     import dns.name
     import dns.opcode
@@ -135,15 +139,16 @@ def _encode_query(
     name: str, type_: str, class_: str, recursion: bool, payload: int, authentic: bool, dnssec: bool
 ) -> bytes:
     """Encode a query without its ID."""
+    flags = (RD if recursion else 0) | (AD if authentic else 0)
+    if (type_, class_, payload) == ("HINFO", "IN", 0):
+        if wire := plain_wire.encode(PlainMessage(flags, name)):
+            return wire[ID_BYTES:]
     dns = import_dnspython()
     try:
         message = dns.message.make_query(name, type_, class_, id=0)
     except (dns.exception.DNSException, ValueError) as error:
         raise ValueError(str(error)) from None
-    if not recursion:
-        message.flags &= ~dns.flags.RD
-    if authentic:
-        message.flags |= dns.flags.AD
+    message.flags = flags
     if payload:
         message.use_edns(0, DNSSEC_OK if dnssec else 0, payload=payload)
     return bytes(message.to_wire(want_shuffle=False))[ID_BYTES:]
@@ -173,12 +178,11 @@ def read_query(wire: bytes) -> Query | None:
 
 @lru_cache(maxsize=MAX_CACHED_MESSAGES)
 def _read_query(wire: bytes) -> Query | None:
-    dns = import_dnspython()
     flags = int.from_bytes(wire[2:4], "big")
-    if flags & dns.flags.QR:
+    if flags & QR:
         # Responding to a response could start an endless exchange.
         return None
-    opcode, desired = (flags >> 11) & 0xF, bool(flags & dns.flags.RD)
+    opcode, desired = (flags & OPCODE_BITS) >> 11, bool(flags & RD)
     rejected = Query(0, "", "", "IN", "FORMERR", desired)
     if opcode not in (QUERY, NOTIFY):
         return rejected._replace(error="NOTIMP", opcode=opcode)
@@ -187,6 +191,10 @@ def _read_query(wire: bytes) -> Query | None:
         count > limit for count, limit in zip(counts[1:], (1, 1, 2), strict=True)
     ):
         return rejected
+    if plain := plain_wire.decode(wire):
+        query = Query(0, plain.name, "HINFO", recursion=desired, opcode=opcode, bytes=len(wire))
+        return query._replace(checking_disabled=bool(flags & CD))
+    dns = import_dnspython()
     try:
         message = dns.message.from_wire(wire, ignore_trailing=True, question_only=False)
     except (dns.exception.DNSException, ValueError):
@@ -206,7 +214,7 @@ def _read_query(wire: bytes) -> Query | None:
         edns,
         max(UDP_BYTES, message.payload) if edns else UDP_BYTES,
         opcode,
-        bool(flags & dns.flags.CD),
+        bool(flags & CD),
         edns and bool(message.ednsflags & DNSSEC_OK),
         message.payload if edns else 0,
         tuple(
@@ -263,16 +271,20 @@ def _encode_response(
     limit: int,
 ) -> bytes:
     """Encode a response without its ID."""
+    flags = QR | (asked.opcode << 11) | (CD if asked.checking_disabled else 0)
+    flags |= (RD if asked.recursion else 0) | (RA if recursive else 0)
+    flags |= AA if authoritative else 0
+    is_bare = rcode in RCODES and not (answers or additional or asked.edns or asked.opcode)
+    if is_bare and (asked.type, asked.class_) == ("HINFO", "IN"):
+        plain = plain_wire.encode(PlainMessage(flags | RCODES.index(rcode), asked.name, authority))
+        if plain and len(plain) <= limit:
+            return plain[ID_BYTES:]
     dns = import_dnspython()
     if asked.name and rcode != "BADVERS":
         message = dns.message.make_query(asked.name, asked.type, asked.class_, id=0)
     else:
         message = dns.message.Message(id=0)
-    flags = dns.flags.QR | (asked.opcode << 11)
-    flags |= dns.flags.RD if asked.recursion else 0
-    flags |= dns.flags.RA if recursive else 0
-    flags |= dns.flags.AA if authoritative else 0
-    message.flags = flags | (dns.flags.CD if asked.checking_disabled else 0)
+    message.flags = flags
     if asked.edns:
         options = [dns.edns.GenericOption(code, data) for code, data in asked.options]
         flags = DNSSEC_OK if asked.dnssec else 0
@@ -303,6 +315,25 @@ def read_response(wire: bytes) -> Message | None:
 
 @lru_cache(maxsize=MAX_CACHED_MESSAGES)
 def _read_response(wire: bytes) -> Message | None:
+    flags, plain = int.from_bytes(wire[2:4], "big"), plain_wire.decode(wire)
+    if plain and not flags & OPCODE_BITS and flags & RCODE_BITS < len(RCODES):
+        message = Message(0, RCODES[flags & RCODE_BITS], plain.name, "HINFO", (), plain.authority)
+    elif (decoded := _read_sections(wire)) is not None:
+        message = decoded
+    else:
+        return None
+    return message._replace(
+        authoritative=bool(flags & AA),
+        truncated=bool(flags & TC),
+        recursion_available=bool(flags & RA),
+        recursion_desired=bool(flags & RD),
+        authentic=bool(flags & AD),
+        bytes=len(wire),
+    )
+
+
+def _read_sections(wire: bytes) -> Message | None:
+    """Decode a response apart from its flags and its size."""
     dns = import_dnspython()
     try:
         message = dns.message.from_wire(wire, ignore_trailing=True, one_rr_per_rrset=True)
@@ -317,14 +348,8 @@ def _read_response(wire: bytes) -> Message | None:
         _to_records(dns, message.answer),
         _to_records(dns, message.authority),
         _to_records(dns, message.additional),
-        bool(message.flags & dns.flags.AA),
-        bool(message.flags & dns.flags.TC),
-        bool(message.flags & dns.flags.RA),
-        bool(message.flags & dns.flags.RD),
-        bool(message.flags & dns.flags.AD),
-        message.payload if message.edns >= 0 else 0,
-        len(wire),
-        dns.rdataclass.to_text(question.rdclass) if question is not None else "IN",
+        payload=message.payload if message.edns >= 0 else 0,
+        class_=dns.rdataclass.to_text(question.rdclass) if question is not None else "IN",
     )
 
 

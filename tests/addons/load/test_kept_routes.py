@@ -1,4 +1,4 @@
-"""Whatever changes in a cluster, the routes that a load keeps equal those that it would find now."""
+"""Whatever changes in a cluster, the routes that a load keeps equal those that it finds afresh."""
 
 from random import Random
 

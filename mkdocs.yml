@@ -1,4 +1,4 @@
-# website/manual.py adds the generated sections and the pages that live outside docs/.
+# website/manual.py adds the API reference, the slides and the pages that live outside docs/.
 # Do not set repo_url: the theme would then call GitHub's API, and the site contacts no other host.
 site_name: kubelab
 site_dir: build/manual

@@ -1,7 +1,7 @@
 """Build the manual with MkDocs. The `on_…` functions are hooks that `mkdocs.yml` registers.
 
 The Markdown in `docs/` is written to be readable in the repository too. The hooks add the pages
-that live elsewhere, translate links and fill in `<!-- generated: NAME -->`.
+that live elsewhere, translate links, let mkdocstrings draw the API and list the slides.
 
 See also: `kubelab/RECIPES.md`.
 """
@@ -44,7 +44,6 @@ LOGO_LINK = re.compile(r'<a href="[^"]*"(?=[^>]*\bmd-logo\b)')
 TABLE_HEADER = re.compile(r"^\|.*\n\|[ |-]+\n", re.MULTILINE)
 GLOSSARY_ROW = re.compile(r"^\| (.+?) \| (.+) \| (.+?) \|$", re.MULTILINE)
 UNBOOSTED_TERM_LENGTH = 20
-MARKER = re.compile(r"<!-- generated: (\w+) -->")
 
 
 def build(folder: Path) -> None:
@@ -83,7 +82,7 @@ def _split_glossary(markdown: str) -> str:
 
 
 def on_page_markdown(markdown: str, page: Page, config: MkDocsConfig, files: Files) -> str:
-    """Translate repository links into links within the site, and fill in generated sections."""
+    """Translate repository links into links within the site, and add what only the site has."""
     name = page.file.src_uri
     source = next((path for path in OUTSIDE_PAGES if OUTSIDE_PAGES[path] == name), f"docs/{name}")
 
@@ -110,7 +109,12 @@ def on_page_markdown(markdown: str, page: Page, config: MkDocsConfig, files: Fil
     if name == "glossary.md":
         markdown = _split_glossary(markdown)
     markdown = LINK.sub(translate, markdown).replace('src="docs/', 'src="')
-    return MARKER.sub(lambda marker: reference.SECTIONS[marker[1]](), markdown)
+    if name == "reference/api.md":
+        # mkdocstrings adds the types and the attributes, which the plain page lacks.
+        return markdown[: markdown.index("## `Cluster`")] + reference.api()
+    if name == "teaching/slides.md":
+        return f"{markdown}\n{reference.slide_links()}"
+    return markdown
 
 
 def on_post_page(output: str, page: Page, config: MkDocsConfig) -> str:

@@ -982,7 +982,7 @@ class Cluster(InspectionMixin):
         """Define a container image with a YAML description or a Python class.
 
         A description lists the image's ports, routes, calls and costs, and contains no code. Its
-        fields are listed in `kubelab/node/runtime/custom_images/description.py`.
+        fields are listed in `docs/reference/own-images.md`.
 
         A class needs `start(self, process)`. It can also define `timer(self, process, name)`,
         `signal(self, process, name)` and `request(self, process, port, protocol, payload)`. The

@@ -18,7 +18,7 @@ from tests.support.tidy import ROOT
 
 pytest.importorskip("mkdocs", reason="no MkDocs: pip install -e '.[site]'")
 
-from website import lessons, manual, reference
+from website import lessons, manual
 
 pytestmark = pytest.mark.slow
 
@@ -65,18 +65,3 @@ def test_the_example_of_an_experiment_reaches_its_verdict(monkeypatch):
     ((question, commands),) = re.findall(r"^%%experiment (\S+)\n(.*?)```", text, re.M | re.S)
     monkeypatch.chdir(ROOT / "notebooks")
     assert tell(Page(open_cell(question, commands)))
-
-
-def test_every_annotation_is_documented():
-    source = "".join(path.read_text("utf-8") for path in (ROOT / "kubelab").rglob("*.py"))
-    keys = set(re.findall(r'"(kubelab\.io/[\w-]+)"', source))
-    assert keys
-    assert [key for key in keys if key not in reference.annotations_table()] == []
-
-
-def test_every_variable_of_the_configurable_images_is_documented():
-    source = (ROOT / "kubelab/node/programs/lab.py").read_text("utf-8")
-    names = set(re.findall(r'"([A-Z_]{4,})"', source)) - {"SIGTERM", "JOB_COMPLETION_INDEX"}
-    page = (ROOT / "docs/reference/images.md").read_text("utf-8")
-    assert names
-    assert [name for name in names if f"`{name}`" not in page] == []

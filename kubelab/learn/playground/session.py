@@ -2,19 +2,9 @@
 
 Every action of the visitor is logged with the time of the terminal session. The simulation is
 deterministic, so a link only needs that log to rebuild the cluster, the files and the scrollback.
-A link has these fields:
-
-    version   7
-    start     {"nodes", "seed"}, or {"item"} for a practice task, with the `files` that the visitor
-              had changed earlier. If the visitor continued from a link of version 1, it also has
-              that link's `acts` and `end`. An exam, which only the browser's record of a
-              visit can hold, has {"exam", "tasks", "seed"}.
-    actions   [[nanoseconds, kind, *arguments], ...], with the kinds of `Playground._perform` and
-              `RecordingJournal.repeat`
-    releases  [[position, release], ...]: the release that performed the actions from each position.
-    end       The time at which the link was made.
-    last      The time, target and verb of the last event, to detect a replay that differs.
-    view      The workbench's tab (`scene`) and its position.
+`docs/reference/website.md` lists a link's fields. Its kinds of action are those of
+`Playground._perform` and `RecordingJournal.repeat`. An exam, which only the browser's record of a
+visit can hold, starts from {"exam", "tasks", "seed"}.
 """
 
 from __future__ import annotations

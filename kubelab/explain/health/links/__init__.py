@@ -7,9 +7,5 @@ into a sentence, and `mends.py` into commands. Endings, views and `diagnose` onl
 Nothing is looked for without a failure, because working apps have dangling references too. A task,
 an incident or an exam gets no miss.
 
-## Add a link
-
-For a field that names another object, add a row to `api/helpers/links/table.py`. If its failure has
-a new reason, add that to `NAMED_KINDS` in `walk.py`. Then use the field in one of the apps in
-`tests/explain/links/apps`, whose law makes every kind of slip in it.
+See also: `kubelab/RECIPES.md`.
 """

@@ -28,7 +28,7 @@ def main(args: list[str] | None = None) -> int:
     )
     graded.add_argument("notebook", type=Path)
     graded.add_argument("target", type=Path)
-    pages = commands.add_parser("guide", help="update the answer key of the teacher's guide")
+    pages = commands.add_parser("guide", help="update the answer key and the teaching notes")
     pages.add_argument("notebooks", type=Path, help="the directory that contains the notebooks")
     pages.add_argument("pages", type=Path, help="the directory that contains the guide")
     decks = commands.add_parser("slides", help="write slides for a lesson, or for all lessons")

@@ -1,5 +1,5 @@
 # A teacher's notes on each lesson in `more/`, by the lesson's ID. The lesson's plan prints them.
-# docs/teaching/answers.md has the answers.
+# After a change, run `python -m kubelab.learn guide notebooks docs/teaching`.
 
 "0": # more/primer.ipynb
   Common mistake: >-

@@ -37,6 +37,7 @@ def test_documented_item_passes_only_when_solved(week3, name):
 def test_pack_order_is_preserved(week3):
     assert [name for _, name in select_items(week3, 3)] == [
         "one-more",
+        "no-endpoints",
         "room",
         "release",
         "refused",

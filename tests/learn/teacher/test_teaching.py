@@ -58,6 +58,8 @@ def test_guide_matches_the_notebooks():
     remedy = "after a change of notebooks: python -m kubelab.learn guide notebooks docs/teaching"
     page = (GUIDE / guide.PAGE).read_text("utf-8")
     assert guide.render_answers(page) == page, remedy
+    notes = (GUIDE / guide.NOTES_PAGE).read_text("utf-8")
+    assert guide.render_notes(notes) == notes, remedy
 
 
 def test_each_lesson_in_more_has_teaching_notes():

@@ -184,7 +184,10 @@ def skip_to_end(view: View, cursor: Cursor) -> Stepping:
     if cursor.event < latest.start and projection.retell(view, latest)[1:]:
         cursor = arrive(view, latest, 0).cursor
     for _ in range(MAX_SKIPPED_CHAPTERS):
-        arrival = yield from _step_into_future(view, cursor)
+        if _is_replaying(view, cursor) and (known := find_following(view, cursor)):
+            arrival = arrive(view, *known)
+        else:
+            arrival = yield from _step_into_future(view, cursor)
         cursor = arrival.cursor if arrival.cursor.chapter else arrival.shared or arrival.cursor
         if arrival.notice or cursor.is_ending:
             break

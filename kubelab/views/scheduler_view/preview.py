@@ -208,6 +208,8 @@ class PreviewFork:
                 node = decisions[index].node or ""
                 state = "unschedulable" if not node else "later" if index > shown else "placed"
             rows.append(replicas.describe_replica(pod, index, node, state, is_shown=index == shown))
+        for row in rows[len(decisions) :]:
+            row["lacks_decision"] = True
         earlier = [(rows[index]["node"], pods[index]) for index in range(shown)]
         scene = self.scene.with_pod(pods[shown], [pair for pair in earlier if pair[0]])
         record = DecisionRecord(self.decision, detail, changes, scene)
@@ -232,6 +234,7 @@ class PreviewFork:
         for index, pod in enumerate(pods[: end.created]):
             node, state = (nodes[index], "placed") if index < shown else ("", "unschedulable")
             rows.append(replicas.describe_replica(pod, index, node, state, is_shown=index == shown))
+            rows[-1]["lacks_decision"] = index != shown
         others = [(pod["spec"]["nodeName"], pod) for pod in (*end.old, *end.placed)]
         scene = self.scene.with_pod(pods[shown], others)
         stall = rollout.Stall(old=list(map(key_of, end.old)), minimum=end.minimum)

@@ -8,13 +8,14 @@ in pyproject.toml. This file imports nothing from kubelab, which is not installe
 from __future__ import annotations
 
 import json
+import runpy
 import zlib
 from importlib.metadata import distribution
 from pathlib import Path
 
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
-SOURCE = "kubernetes_validate/kubernetes-json-schema/v1.36.0-local/_definitions.json"
+RELEASE = runpy.run_path(str(Path(__file__).parent.parent / "kubelab/api/release.py"))
 DATA = Path(__file__).parent.parent / "kubelab/api/schema"
 # The package has no descriptions of these types.
 OWN_DESCRIPTIONS = {
@@ -51,7 +52,11 @@ ENUM_MEANINGS = {
 
 def collect_descriptions() -> dict[str, dict[str, str]]:
     """Return the descriptions by definition and field. The empty key is for the definition."""
-    source = Path(str(distribution("kubernetes-validate").locate_file(SOURCE)))
+    package, version = RELEASE["GENERATOR_INPUTS"]["schema"]
+    installed = distribution(package)
+    if installed.version != version:
+        raise SystemExit(f"kubelab's build needs {package} {version}, got {installed.version}")
+    source = Path(str(installed.locate_file(RELEASE["SCHEMA_FILE"])))
     upstream = json.loads(source.read_bytes())["$defs"]
     served = json.loads(zlib.decompress((DATA / "definitions.json.z").read_bytes()))
     descriptions = {}

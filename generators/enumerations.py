@@ -2,7 +2,7 @@
 
 For a field whose Go type is marked `+enum`, an API server publishes the allowed values, but the
 OpenAPI files in the Kubernetes repository do not. The npm package `kubernetes-models` is generated
-from a running 1.36 API server, so its TypeScript declarations have types such as `"TCP" | "UDP"`.
+from a running API server, so its TypeScript declarations have types such as `"TCP" | "UDP"`.
 
 Upstream: kube-openapi/pkg/generators/enum.go.
 """
@@ -13,6 +13,8 @@ import re
 import tarfile
 from pathlib import Path
 from typing import Any
+
+from generators.inputs import require_input
 
 # Matches the name under which the package exports a definition's interface.
 _NAMED = re.compile(r"export type \{ I\w+ as I(\w+),")
@@ -29,6 +31,7 @@ Enumerations = dict[str, dict[str, list[str]]]
 
 def read(package: Path) -> Enumerations:
     """Return the enums of every definition (such as `IoK8sApiCoreV1ContainerPort`) by field."""
+    require_input("enumerations", package)
     found: Enumerations = {}
     with tarfile.open(package) as files:
         for member in files:

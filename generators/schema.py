@@ -1,12 +1,13 @@
 """Generate the OpenAPI schema files from published packages.
 
-    pip download --no-deps kubernetes-validate==1.36.0
-    npm pack kubernetes-models@5.1.0
-    python -m generators.schema \\
-        kubernetes_validate-1.36.0-py3-none-any.whl kubernetes-models-5.1.0.tgz
+    pip download --no-deps kubernetes-validate==VERSION
+    npm pack kubernetes-models@VERSION
+    python -m generators.schema kubernetes_validate-*.whl kubernetes-models-*.tgz
 
-The first package contains Kubernetes' OpenAPI definitions, converted to strict JSON Schema. It may
-be a wheel or an unpacked folder. The second adds enum values (see `enumerations.py`). This script
+The versions are in `GENERATOR_INPUTS` in `kubelab/api/release.py`.
+
+The first package contains Kubernetes' OpenAPI definitions, converted to strict JSON Schema.
+The second adds enum values (see `enumerations.py`). This script
 selects the definitions that the supported kinds use and converts them back to the form that an API
 server publishes. It writes them to `definitions.json.z` without their descriptions, which
 `descriptions.py` adds when the package is built.
@@ -24,9 +25,10 @@ from pathlib import Path
 from typing import Any
 
 from generators import enumerations
+from generators.inputs import require_input
 from kubelab.api import kinds
+from kubelab.api.release import SCHEMA_FILE
 
-SOURCE = "kubernetes_validate/kubernetes-json-schema/v1.36.0-local/_definitions.json"
 DATA = Path(__file__).parent.parent / "kubelab/api/schema"
 
 # Request and response bodies that are not in the table of kinds.
@@ -56,12 +58,10 @@ REFERENCE = "#/components/schemas/"
 
 
 def read(source: Path) -> dict[str, Any]:
-    """Read the definitions from the wheel or from an unpacked copy of it."""
-    if source.is_dir():
-        text = (source / SOURCE).read_bytes()
-    else:
-        with zipfile.ZipFile(source) as wheel:
-            text = wheel.read(SOURCE)
+    """Read the definitions from the wheel."""
+    require_input("schema", source)
+    with zipfile.ZipFile(source) as wheel:
+        text = wheel.read(SCHEMA_FILE)
     definitions: dict[str, Any] = json.loads(text)["$defs"]
     return definitions
 

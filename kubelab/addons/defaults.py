@@ -25,10 +25,10 @@ DNS_ADDRESS = "10.96.0.10"
 LABELS = {"k8s-app": "kube-dns"}
 
 
-def _build_coredns_container() -> dict[str, Any]:
+def _build_coredns_container(image: str) -> dict[str, Any]:
     return {
         "name": "coredns",
-        "image": DNS_IMAGE,
+        "image": image,
         "imagePullPolicy": "IfNotPresent",
         "args": ["-conf", "/etc/coredns/Corefile"],
         "resources": {
@@ -61,7 +61,7 @@ def _build_coredns_container() -> dict[str, Any]:
     }
 
 
-def _build_coredns_pod_spec() -> dict[str, Any]:
+def _build_coredns_pod_spec(image: str) -> dict[str, Any]:
     term = {
         "weight": 100,
         "podAffinityTerm": {
@@ -85,7 +85,7 @@ def _build_coredns_pod_spec() -> dict[str, Any]:
             {"key": "node-role.kubernetes.io/control-plane", "effect": "NoSchedule"},
         ],
         "nodeSelector": {"kubernetes.io/os": "linux"},
-        "containers": [_build_coredns_container()],
+        "containers": [_build_coredns_container(image)],
         "dnsPolicy": "Default",
         "volumes": [{"name": "config-volume", "configMap": {"name": "coredns", "items": items}}],
     }
@@ -181,7 +181,9 @@ def build_dns_rbac_objects(name: str = "coredns") -> list[dict[str, Any]]:
     ]
 
 
-def build_dns_objects(replicas: int = 2, address: str = DNS_ADDRESS) -> list[Obj]:
+def build_dns_objects(
+    replicas: int = 2, address: str = DNS_ADDRESS, image: str = DNS_IMAGE
+) -> list[Obj]:
     """Return the objects of the DNS add-on, in creation order."""
     metadata = {"name": "coredns", "namespace": "kube-system"}
     objects: list[dict[str, Any]] = [
@@ -224,7 +226,10 @@ def build_dns_objects(replicas: int = 2, address: str = DNS_ADDRESS) -> list[Obj
                 "replicas": replicas,
                 "strategy": {"type": "RollingUpdate", "rollingUpdate": {"maxUnavailable": 1}},
                 "selector": {"matchLabels": LABELS},
-                "template": {"metadata": {"labels": LABELS}, "spec": _build_coredns_pod_spec()},
+                "template": {
+                    "metadata": {"labels": LABELS},
+                    "spec": _build_coredns_pod_spec(image),
+                },
             },
         },
     ]

@@ -9,7 +9,7 @@ Invariants: all versions of a kind share one etcd prefix, the preferred version 
 entries never change.
 
 Upstream: the storage providers in pkg/registry/*/rest and the scheme of k8s.io/api. Alpha and beta
-versions are omitted because a 1.36 server does not serve them by default.
+versions are omitted because a real server does not serve them by default.
 """
 
 from __future__ import annotations
@@ -251,6 +251,10 @@ ALL: tuple[Kind, ...] = (
     _kind("batch", "v1", "jobs", "Job", categories="all", sub="status", fields="status.successful"),
     _kind("certificates.k8s.io", "v1", "certificatesigningrequests", "CertificateSigningRequest",
          namespaced=False, short="csr", sub="approval status", fields="spec.signerName"),
+    _kind("certificates.k8s.io", "v1", "clustertrustbundles", "ClusterTrustBundle",
+         namespaced=False, fields="spec.signerName"),
+    _kind("certificates.k8s.io", "v1", "podcertificaterequests", "PodCertificateRequest",
+         sub="status", fields="spec.signerName spec.podName spec.nodeName"),
     _kind(_NET, "v1", "ingressclasses", "IngressClass", namespaced=False),
     _kind(_NET, "v1", "ingresses", "Ingress", short="ing", sub="status", directory="ingress"),
     _kind(_NET, "v1", "ipaddresses", "IPAddress", namespaced=False, short="ip"),
@@ -262,7 +266,7 @@ ALL: tuple[Kind, ...] = (
     _kind(_RBAC, "v1", "rolebindings", "RoleBinding"),
     _kind(_RBAC, "v1", "roles", "Role"),
     _kind(_STORAGE, "v1", "csidrivers", "CSIDriver", namespaced=False),
-    _kind(_STORAGE, "v1", "csinodes", "CSINode", namespaced=False),
+    _kind(_STORAGE, "v1", "csinodes", "CSINode", namespaced=False, sub="status"),
     _kind(_STORAGE, "v1", "csistoragecapacities", "CSIStorageCapacity"),
     _kind(_STORAGE, "v1", "storageclasses", "StorageClass", namespaced=False, short="sc"),
     _kind(_STORAGE, "v1", "volumeattachments", "VolumeAttachment", namespaced=False, sub="status"),
@@ -289,6 +293,8 @@ ALL: tuple[Kind, ...] = (
     _kind("node.k8s.io", "v1", "runtimeclasses", "RuntimeClass", namespaced=False),
     _kind("discovery.k8s.io", "v1", "endpointslices", "EndpointSlice"),
     _kind("resource.k8s.io", "v1", "deviceclasses", "DeviceClass", namespaced=False),
+    _kind("resource.k8s.io", "v1", "devicetaintrules", "DeviceTaintRule", namespaced=False,
+         sub="status"),
     _kind("resource.k8s.io", "v1", "resourceclaims", "ResourceClaim", sub="status"),
     _kind("resource.k8s.io", "v1", "resourceclaimtemplates", "ResourceClaimTemplate"),
     _kind("resource.k8s.io", "v1", "resourceslices", "ResourceSlice", namespaced=False,
@@ -296,7 +302,18 @@ ALL: tuple[Kind, ...] = (
     _kind(_FLOW, "v1", "flowschemas", "FlowSchema", namespaced=False, sub="status"),
     _kind(_FLOW, "v1", "prioritylevelconfigurations", "PriorityLevelConfiguration",
          namespaced=False, sub="status"),
+    _kind("storagemigration.k8s.io", "v1", "storageversionmigrations", "StorageVersionMigration",
+         namespaced=False, sub="status"),
 )  # fmt: skip
+
+# The kinds that nothing acts on, and what follows from that. No component watches them when it
+# starts, not even the garbage collector, because shared links count a cluster's first steps.
+STORED_ONLY = {
+    "ClusterTrustBundle": "pods cannot mount it",
+    "DeviceTaintRule": "it taints no device and evicts no pod",
+    "PodCertificateRequest": "no signer answers it, and it outlives its pod and its namespace",
+    "StorageVersionMigration": "no object is rewritten, and its status stays empty",
+}
 
 _CONNECT = ("create", "get")
 _PROXY = ("create", "delete", "get", "patch", "update")

@@ -19,6 +19,7 @@ from kubelab.api.client.events import BUFFER_COMPONENT as SHARED
 from kubelab.api.client.sharedinformers import SharedInformers, get_shared_informers
 from kubelab.api.formats import manifests
 from kubelab.api.objects import Obj, freeze, get, labels_of, name_of, with_, without
+from kubelab.api.release import CURRENT, PREVIOUS
 from kubelab.cluster.faults import NODE_ROLES
 from kubelab.cluster.pod_components import (
     INFRASTRUCTURE_IMAGES,
@@ -233,6 +234,10 @@ def add_node(
         cluster_dns=cluster_dns,
         decode_pod=try_decode_single_pod,
     )
+    if proxy_in_pod:
+        # kubeadm's machines start with the packages of the previous release.
+        kubelet.version = PREVIOUS.version
+        machine.version = machine.version.replace(f"//{CURRENT.name}.", f"//{PREVIOUS.name}.")
     world.add(kubelet, start=joined)
     cidrs = get_service_cidrs(families)
     writers = (

@@ -6,6 +6,7 @@ Upstream: coremain/run.go in CoreDNS.
 from __future__ import annotations
 
 from kubelab.api.objects import Obj, get
+from kubelab.api.release import SERIES
 from kubelab.network.dns import config, corefile
 from kubelab.network.dns.corefile import NAME, CorefileError
 from kubelab.network.dns.plugins.kubernetes import Kubernetes
@@ -59,8 +60,9 @@ class DnsStartup:
         generated: dict[str, object] = {"command": PROGRAM, "-conf": corefile.PATH}
         actual: dict[str, object] = {"command": self.program, **self.options}
         if self.is_addon and container:
+            is_known = any(container["image"] == one.coredns_image for one in SERIES)
             generated |= {
-                "image": DNS_IMAGE,
+                "image": container["image"] if is_known else DNS_IMAGE,
                 "dnsPolicy": "Default",
                 "capabilities": ["NET_BIND_SERVICE"],
             }

@@ -11,10 +11,10 @@ import re
 from kubelab.api.credentials import clientcmd
 from kubelab.api.credentials.users import get_effective_groups
 from kubelab.api.objects import Obj, get
+from kubelab.api.release import PREVIOUS
 from kubelab.control_plane.controllers.manager import ROOT_CA
 from kubelab.network import load_balancer
 from kubelab.node.kubeadm import certificates, flags, packages
-from kubelab.node.kubeadm.manifests import VERSION
 from kubelab.node.programs.shell.language.invocation import SHELLS, basename
 from kubelab.node.proxy import config
 from kubelab.node.proxy.config import NAME
@@ -58,7 +58,7 @@ class ProxyStartup:
         is_release = any(
             process.image.tag == f"v{one}" for row in packages.RELEASES.values() for one in row
         )
-        image = f"registry.k8s.io/{NAME}:{process.image.tag if is_release else VERSION}"
+        image = f"registry.k8s.io/{NAME}:{process.image.tag if is_release else PREVIOUS.version}"
         generated = {
             "command": PROGRAM,
             "image": image,

@@ -12,12 +12,13 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from kubelab.api.objects import EMPTY, Obj, freeze, get, namespace_of
+from kubelab.api.release import COREDNS, COREDNS_REPOSITORY
 from kubelab.network.addresses import is_address
 from kubelab.sim.tree import memoize_by_identity
 
 CLUSTER_DNS = "10.96.0.10"
 # The image of the cluster's DNS server.
-DNS_IMAGE = "registry.k8s.io/coredns/coredns:v1.14.2"
+DNS_IMAGE = f"{COREDNS_REPOSITORY}:{COREDNS}"
 CLUSTER_DOMAIN = "cluster.local"
 
 PATH = "/etc/resolv.conf"

@@ -7,6 +7,15 @@ import pytest
 from kubelab.api import kinds
 from tests.support.golden_data import cases
 
+# What 1.37 serves beyond the recording of 1.36.2, according to api/discovery in its source.
+NEW_KINDS = {
+    ("certificates.k8s.io", "v1", "clustertrustbundles"),
+    ("certificates.k8s.io", "v1", "podcertificaterequests"),
+    ("resource.k8s.io", "v1", "devicetaintrules"),
+    ("storagemigration.k8s.io", "v1", "storageversionmigrations"),
+}
+NEW_SUBRESOURCES = {"csinodes": ["status"]}
+
 
 @pytest.mark.parametrize(
     "case", cases("kind_discovery"), ids=lambda c: f"{c['group']}/{c['resource']}"
@@ -20,7 +29,8 @@ def test_kinds_match_recorded_discovery(case):
     assert sorted(row.verbs) == sorted(case["verbs"])
     assert list(row.short_names) == case.get("shortNames", [])
     assert list(row.categories) == case.get("categories", [])
-    assert list(row.subresources) == [sub["subresource"] for sub in case.get("subresources", [])]
+    recorded = [sub["subresource"] for sub in case.get("subresources", [])]
+    assert list(row.subresources) == recorded + NEW_SUBRESOURCES.get(row.plural, [])
     for sub in case.get("subresources", []):
         found = kinds.get_subresource(row, sub["subresource"])
         assert (found.kind, sorted(found.verbs)) == (
@@ -33,7 +43,7 @@ def test_every_kind_appears_in_recorded_discovery():
     served = {
         (case["group"], case["version"], case["resource"]) for case in cases("kind_discovery")
     }
-    assert {(row.group, row.version, row.plural) for row in kinds.ALL} == served
+    assert {(row.group, row.version, row.plural) for row in kinds.ALL} == served | NEW_KINDS
 
 
 def test_versions_of_a_kind_share_one_storage_prefix():

@@ -130,7 +130,10 @@ def iter_bootstrap_transactions(
         *own,
     ):
         kind = kinds.get_by_kind(obj["apiVersion"], obj["kind"])
-        metadata = merge_fields(obj["metadata"], uid=chance.generate_uid(), creationTimestamp=now)
+        # Recorded commands can contain tokens, and so the UIDs of accounts, which must not shift.
+        is_newer = name_of(obj) == "v1.storagemigration.k8s.io"
+        uid = (Rng(now, name_of(obj)) if is_newer else chance).generate_uid()
+        metadata = merge_fields(obj["metadata"], uid=uid, creationTimestamp=now)
         key = etcd_keys.build_key_path(kind, namespace_of(obj), name_of(obj))
         writes.append((key, merge_fields(obj, metadata=metadata)))
     for at in range(0, len(writes), MAX_WRITES_PER_TXN):

@@ -33,6 +33,7 @@ PRIORITIES = {
     "admissionregistration.k8s.io": 16700, "scheduling.k8s.io": 16600,
     "coordination.k8s.io": 16500, "node.k8s.io": 16300, "discovery.k8s.io": 16200,
     "resource.k8s.io": 16200, "flowcontrol.apiserver.k8s.io": 16100,
+    "storagemigration.k8s.io": 15800,
 }  # fmt: skip
 # The default versionPriority, and the exceptions to it.
 DEFAULT_VERSION_PRIORITY = 15

@@ -17,7 +17,8 @@ from typing import Any
 
 from kubelab.api import errors, kinds
 from kubelab.api.kinds import CustomKind, Kind
-from kubelab.api.objects import EMPTY, Obj, freeze, merge_fields
+from kubelab.api.objects import EMPTY, Obj, freeze
+from kubelab.api.release import CURRENT, get_minor
 from kubelab.api.rest import Request, Response
 from kubelab.control_plane.apiserver import health
 from kubelab.control_plane.apiserver.handlers import etag, versioning
@@ -26,26 +27,28 @@ from kubelab.control_plane.apiserver.openapi import openapi
 AGGREGATED = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"
 TEXT = Obj({"Content-Type": "text/plain; charset=utf-8"})
 JSON = Obj({"Content-Type": "application/json"})
-VERSION = freeze(
-    {
-        "major": "1",
-        "minor": "36",
-        "emulationMajor": "1",
-        "emulationMinor": "36",
-        "minCompatibilityMajor": "1",
-        "minCompatibilityMinor": "35",
-        "gitVersion": "v1.36.2",
-        "gitCommit": "",
-        "gitTreeState": "clean",
-        "buildDate": "1970-01-01T00:00:00Z",
-        "goVersion": "",
-        "compiler": "",
-        "platform": "linux/amd64",
-    }
-)
 Kinds = tuple[Kind, ...]
 # Group versions that have an APIService whose backend is unreachable.
 UnavailableVersions = tuple[tuple[str, str], ...]
+
+
+def _build_version_info(version: str) -> Obj:
+    minor = get_minor(version)
+    return Obj(
+        major="1",
+        minor=str(minor),
+        emulationMajor="1",
+        emulationMinor=str(minor),
+        minCompatibilityMajor="1",
+        minCompatibilityMinor=str(minor - 1),
+        gitVersion=version,
+        gitCommit="",
+        gitTreeState="clean",
+        buildDate="1970-01-01T00:00:00Z",
+        goVersion="",
+        compiler="",
+        platform="linux/amd64",
+    )
 
 
 def serve_discovery(
@@ -74,9 +77,7 @@ def serve_discovery(
             return Response(refusal.code, EMPTY, refusal.status)
         return None if _is_served(rows, parts) else Response(404, TEXT, "404 page not found\n")
     if path == "/version":
-        return Response(
-            200, JSON, merge_fields(VERSION, gitVersion=release) if release else VERSION
-        )
+        return Response(200, JSON, _build_version_info(release or CURRENT.version))
     if health.is_health_path(path):
         return health.serve_health(path, request, stores=stores)
     if path in ("/api", "/apis") and _wants_aggregated(request):

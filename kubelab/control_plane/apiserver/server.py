@@ -125,7 +125,11 @@ class APIServer(CacherMixin, WebhookMixin):
         if not self.restored:
             self.seed_roles()
         for kind in kinds.ALL:
-            if kind.stored and kind.prefix != UNCACHED_PREFIX:
+            if (
+                kind.stored
+                and kind.prefix != UNCACHED_PREFIX
+                and kind.kind not in kinds.STORED_ONLY
+            ):
                 self.open_cache(kind.prefix)
         defaults = bootstrap.build_bootstrap_objects(self.address, *self.service_cidrs[:1])
         for obj in () if self.restored else defaults:

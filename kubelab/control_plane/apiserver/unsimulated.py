@@ -12,7 +12,7 @@ from typing import Any
 from kubelab.api.helpers.podspecs import make_empty_check
 from kubelab.api.helpers.provisioners import DIRECTORY, DISK, PROVISIONERS, SHARED_MODES
 from kubelab.api.helpers.volumes import NO_PROVISIONER, get_storage_class_name
-from kubelab.api.kinds import CustomKind, Kind
+from kubelab.api.kinds import STORED_ONLY, CustomKind, Kind
 from kubelab.api.objects import EMPTY, NOTHING, Obj, annotations_of, controller_of, get
 
 # The Ingress controllers that kubelab simulates once they are installed.
@@ -29,6 +29,7 @@ VOLUMES = (
     "ephemeral",
 )
 NO_CSI_NODES = "kubelab does not simulate CSI drivers, so its kubelets create no CSINode objects"
+PROJECTIONS = ("configMap", "secret", "downwardAPI", "serviceAccountToken")
 POD_FIELDS = {
     "hostPID": "process and IPC namespaces are not modeled",
     "hostIPC": "process and IPC namespaces are not modeled",
@@ -53,6 +54,8 @@ def get_unsimulated_warnings(
     messages: list[str] = []
     if isinstance(kind, CustomKind):
         return messages
+    if effect := STORED_ONLY.get(kind.built_in_name):
+        messages.append(f"kubelab stores this {kind.kind}, but does not act on it: {effect}")
     if kind.built_in_name == "Ingress":
         name = get(obj, "spec", "ingressClassName") or annotations_of(obj).get(
             LEGACY_CLASS_ANNOTATION, ""
@@ -156,6 +159,11 @@ def _iter_unsimulated_fields(spec: Obj, path: str) -> Iterator[str]:
                 yield f"{path}.volumes[{index}].image: the image is pulled, but the volume is empty"
             elif source != "name" and source not in VOLUMES:
                 yield f"{path}.volumes[{index}].{source}: the pod will wait for this volume"
+        for at, projection in enumerate(get(volume, "projected", "sources") or NOTHING):
+            for source in projection or NOTHING:
+                if source not in PROJECTIONS:
+                    where = f"{path}.volumes[{index}].projected.sources[{at}].{source}"
+                    yield f"{where}: the pod will wait for this volume"
     yield from _iter_localhost_profiles(spec, path)
     for field in ("initContainers", "containers"):
         for index, container in enumerate(spec.get(field) or NOTHING):

@@ -53,7 +53,8 @@ def get_graph_kinds() -> list[Kind]:
     rows: list[Kind] = []
     for kind_info in kinds.ALL:
         usable = kind_info.stored and "watch" in kind_info.verbs and "delete" in kind_info.verbs
-        if usable and kind_info.prefix not in prefixes and kind_info.kind != "Event":
+        is_ignored = kind_info.kind == "Event" or kind_info.kind in kinds.STORED_ONLY
+        if usable and kind_info.prefix not in prefixes and not is_ignored:
             prefixes[kind_info.prefix] = None
             rows.append(kind_info)
     return rows

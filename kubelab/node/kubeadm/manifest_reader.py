@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.api.formats.manifests import load_first_document
 from kubelab.api.objects import EMPTY, Obj
+from kubelab.api.release import PREVIOUS, SERIES
 from kubelab.node.kubeadm import flags, manifests, packages, startup
 from kubelab.node.runtime.filesystem.disk import Disk, normalize_path
 from kubelab.node.runtime.host_shell import MANIFESTS
@@ -53,9 +54,11 @@ class Manifest(NamedTuple):
 
     @property
     def release(self) -> str:
-        """The image's Kubernetes version, or an empty string if kubelab does not know it."""
+        """The Kubernetes version that has this image, or an empty string if it is unknown."""
+        if self.program == "etcd":
+            return next((one.version for one in SERIES if one.etcd_image == self.image), "")
         version = self.image.removeprefix(f"registry.k8s.io/{self.program}:")
-        return version if version in VERSIONS and self.program != "etcd" else ""
+        return version if version in VERSIONS else ""
 
     def invoke(self, runtime: Runtime) -> startup.Invocation:
         """Return what the program would see if it started now."""
@@ -167,7 +170,7 @@ def get_generated(runtime: Runtime, manifest: Manifest) -> Manifest:
             (),
             given.get("cluster-cidr", ""),
             given.get("service-cluster-ip-range", ""),
-            manifest.release or manifests.VERSION,
+            manifest.release or PREVIOUS.version,
             extra_args=tuple((program, name, given[name]) for name in names if name in given),
         )
         runtime.generated_files[path] = manifests.BUILDERS[program](machine)

@@ -10,10 +10,10 @@ from typing import Any, NamedTuple
 
 from kubelab.api.formats import yamltext
 from kubelab.api.objects import freeze
+from kubelab.api.release import PREVIOUS, get_series
 from kubelab.network.addresses import get_indexed_ip
 
 KUBERNETES_DIR, PKI = "/etc/kubernetes", "/etc/kubernetes/pki"
-VERSION, ETCD_IMAGE = "v1.36.2", "registry.k8s.io/etcd:3.6.8-0"
 PRIORITY = {"priority": 2000001000, "priorityClassName": "system-node-critical"}
 # Directories in which Linux distributions store CA certificates.
 CA_CERT_DIRS = {
@@ -41,7 +41,7 @@ class ControlPlaneNode(NamedTuple):
     members: tuple[tuple[str, str], ...]
     pod_cidr: str = "10.244.0.0/16"
     service_cidr: str = "10.96.0.0/12"
-    version: str = VERSION
+    version: str = PREVIOUS.version
     endpoint: str = ""
     extra_names: tuple[str, ...] = ()
     extra_args: tuple[tuple[str, str, str], ...] = ()
@@ -190,7 +190,7 @@ def build_etcd_manifest(machine: ControlPlaneNode) -> str:
         HealthEndpoints("127.0.0.1", 2381, "HTTP"),
         {"cpu": "100m", "memory": "100Mi"},
         {"etcd-data": data, "etcd-certs": certificates},
-        ETCD_IMAGE,
+        get_series(machine.version).etcd_image,
         writes=True,
         annotations={"kubeadm.kubernetes.io/etcd.advertise-client-urls": clients},
     )
@@ -300,10 +300,13 @@ def _sort_mounts(mounts: dict[str, str]) -> dict[str, str]:
     return dict(sorted(mounts.items()))
 
 
-def list_images(version: str = VERSION) -> list[str]:
+def list_images(version: str = PREVIOUS.version) -> list[str]:
     """Return the images that kubeadm pulls before it starts anything."""
     names = ("kube-apiserver", "kube-controller-manager", "kube-scheduler", "kube-proxy")
-    return [ETCD_IMAGE, *(f"registry.k8s.io/{name}:{version}" for name in names)]
+    return [
+        get_series(version).etcd_image,
+        *(f"registry.k8s.io/{name}:{version}" for name in names),
+    ]
 
 
 BUILDERS = {

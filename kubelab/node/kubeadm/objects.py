@@ -14,7 +14,8 @@ from typing import Any
 
 from kubelab.api.formats import yamltext
 from kubelab.api.objects import Obj, freeze, get
-from kubelab.node.kubeadm.manifests import VERSION, ControlPlaneNode
+from kubelab.api.release import PREVIOUS, get_series
+from kubelab.node.kubeadm.manifests import ControlPlaneNode
 
 SYSTEM, RBAC = "kube-system", "rbac.authorization.k8s.io"
 BOOTSTRAP_GROUP, NODES = "system:bootstrappers:kubeadm:default-node-token", "system:nodes"
@@ -63,7 +64,7 @@ def build_cluster_configuration(machine: ControlPlaneNode) -> dict[str, Any]:
     """Return the ClusterConfiguration, which all nodes share."""
     config: dict[str, Any] = {
         "apiServer": {"certSANs": machine.extra_names} if machine.extra_names else {},
-        "apiVersion": "kubeadm.k8s.io/v1beta4",
+        "apiVersion": f"kubeadm.k8s.io/{get_series(machine.version).kubeadm_apis[0]}",
         "caCertificateValidityPeriod": "87600h0m0s",
         "certificateValidityPeriod": "8760h0m0s",
         "certificatesDir": "/etc/kubernetes/pki",
@@ -247,7 +248,7 @@ def build_bootstrap_objects(machine: ControlPlaneNode, authority: str) -> list[A
     ]
 
 
-def build_kube_proxy_objects(version: str = VERSION) -> list[Any]:
+def build_kube_proxy_objects(version: str = PREVIOUS.version) -> list[Any]:
     """Return the kube-proxy DaemonSet and its RBAC objects. Its ConfigMap has the same name."""
     container = {
         "name": "kube-proxy",

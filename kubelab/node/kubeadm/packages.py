@@ -14,9 +14,10 @@ from datetime import datetime, timedelta
 from kubelab.api.credentials import x509
 from kubelab.api.formats import yamltext
 from kubelab.api.objects import freeze
+from kubelab.api.release import PREVIOUS, SERIES
 from kubelab.node.kubeadm import certificates, objects
 from kubelab.node.kubeadm.certificates import KUBELET_CLIENT_CERT
-from kubelab.node.kubeadm.manifests import KUBERNETES_DIR, PKI, VERSION
+from kubelab.node.kubeadm.manifests import KUBERNETES_DIR, PKI
 from kubelab.node.runtime.filesystem.modes import with_permissions
 
 DPKG, SOURCES = "/var/lib/dpkg/status", "/etc/apt/sources.list.d/kubernetes.list"
@@ -25,7 +26,7 @@ REPOSITORY = "https://pkgs.k8s.io/core:/stable:/v{}/deb/"
 LISTS = "/var/lib/apt/lists/pkgs.k8s.io_core:_stable:_v{}_deb_Packages"
 KEYRING = "/etc/apt/keyrings/kubernetes-apt-keyring.gpg"
 # The releases in each minor version's repository, oldest first.
-RELEASES = {"1.36": ("1.36.0", "1.36.1", "1.36.2"), "1.37": ("1.37.0", "1.37.1")}
+RELEASES = {series.name: series.releases for series in SERIES}
 REVISION = "1.1"
 # The packages and their descriptions.
 KUBERNETES_PACKAGES = {
@@ -35,7 +36,7 @@ KUBERNETES_PACKAGES = {
 }
 DEPENDENCY_PACKAGES = {
     "containerd.io": ("2.1.4-1~debian.13~trixie", "An open and reliable container runtime"),
-    "cri-tools": ("1.36.0-1.1", "Command-line utility for a container runtime"),
+    "cri-tools": (f"{PREVIOUS.name}.0-{REVISION}", "Command-line utility for a container runtime"),
     "kubernetes-cni": ("1.8.0-1.1", "Binaries required to provision networking"),
 }
 PROGRAMS = ("kubeadm", "kubectl", "kubelet", "containerd", "crictl")
@@ -128,7 +129,7 @@ def _make_package(name: str, version: str, description: str, is_held: bool) -> P
     )
 
 
-def build_package_files(release: str = VERSION) -> dict[str, str]:
+def build_package_files(release: str = PREVIOUS.version) -> dict[str, str]:
     """Return the packaged files by path. Kubernetes packages are held, as its documentation
     advises.
     """
@@ -162,9 +163,9 @@ def apply_file_mode(path: str, text: str) -> str:
 
 
 def get_installed_version(status: str | None, package: str = "kubelet") -> str:
-    """Return a package's installed version in the form that programs print, such as `v1.36.2`."""
+    """Return a package's installed version as programs print it, with a leading `v`."""
     entry = parse_dpkg_status(status or "").get(package)
-    return f"v{entry.release}" if entry is not None else VERSION
+    return f"v{entry.release}" if entry is not None else PREVIOUS.version
 
 
 def create_kubelet_credentials(node: str, now: datetime, seed: object) -> str:

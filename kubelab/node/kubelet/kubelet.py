@@ -22,6 +22,7 @@ from kubelab.api.client import sharedinformers
 from kubelab.api.client.events import EventRecorder
 from kubelab.api.client.informer import Informer
 from kubelab.api.objects import EMPTY, Obj, freeze, get, key_of, merge_fields, name_of, uid_of
+from kubelab.api.release import CURRENT
 from kubelab.api.rest import Response
 from kubelab.network.kernel import Kernel
 from kubelab.network.resolvconf import CLUSTER_DNS
@@ -32,7 +33,6 @@ from kubelab.node.kubelet.eviction import EvictionManager
 from kubelab.node.kubelet.hollow.on_demand import KubeletHandover
 from kubelab.node.kubelet.images.image_gc import ImageGC
 from kubelab.node.kubelet.images.image_manager import ImagePuller
-from kubelab.node.kubelet.node import node_status
 from kubelab.node.kubelet.node.heartbeat import STATUS_SECONDS, NodeReporter
 from kubelab.node.kubelet.node.runtime_state import RuntimeState
 from kubelab.node.kubelet.node.shutdown import ShutdownManager
@@ -79,7 +79,7 @@ class Kubelet(PortForwarder):
     """
 
     # The kubelet's version and the path of its configuration file.
-    version, config_file = node_status.VERSION, config.PATH
+    version, config_file = CURRENT.version, config.PATH
     # The flags with which systemd last started it.
     flags: Obj = EMPTY
     # Whether the node has just joined, so that the built-in pod network sets it up again.

@@ -7,11 +7,14 @@ from functools import partial
 from typing import NamedTuple
 
 from kubelab.api.command_line import NotSimulated
+from kubelab.api.release import PREVIOUS
 from kubelab.tools.etcdctl import keys, leases, maintenance, members, requests
 from kubelab.tools.etcdctl.host import CommandFailed, Host
 from kubelab.tools.etcdctl.invocation import GLOBAL, Invocation
 
-VERSION = "version: 3.6.8\nAPI version: 3.6"
+# The tools are those in the image that kubeadm's machines start with.
+NUMBER = PREVIOUS.etcd.partition("-")[0]
+VERSION = f"version: {NUMBER}\nAPI version: {NUMBER.rpartition('.')[0]}"
 
 
 class Subcommand(NamedTuple):

@@ -22,6 +22,7 @@ from kubelab.api.errors import ApiError
 from kubelab.api.formats.durations import parse_go_seconds
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj, with_
+from kubelab.api.release import CURRENT, KUBECTL_BUILD
 from kubelab.api.stand_in_warning import WarningPrinter
 from kubelab.explain.sentences import shorten_message
 from kubelab.sim.kernel import SECOND
@@ -37,7 +38,7 @@ from kubelab.tools.kubectl.paths import build_resource_path
 from kubelab.tools.kubectl.python_client import PythonClient
 from kubelab.tools.kubectl.request_log import RequestLog
 
-AGENT = "kubectl/v1.37.1 (linux/amd64) kubernetes/f78e722"
+AGENT = f"kubectl/{CURRENT.version} (linux/amd64) kubernetes/{KUBECTL_BUILD['gitCommit'][:7]}"
 UNIX = datetime(1970, 1, 1, tzinfo=UTC)
 CAUSE = "kubernetes.io/change-cause"
 # The value of a bare `--dry-run`, and the deprecated values of the flag.

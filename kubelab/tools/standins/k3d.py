@@ -11,7 +11,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
-from kubelab.node.kubelet.node.node_status import VERSION
+from kubelab.api.release import CURRENT
 from kubelab.tools.standins import images, nodes, provisioning, services
 from kubelab.tools.standins.docker_images import ImageCommands
 from kubelab.tools.standins.invocation import CommandError, NotSimulated
@@ -86,7 +86,7 @@ def create_cluster(session: Session) -> None:
     provisioning.check_node_count(servers + agents)
     names = [f"k3d-{name}-server-{number}" for number in range(servers)]
     names += [f"k3d-{name}-agent-{number}" for number in range(agents)]
-    provisioning.note_version(session, session.get_flag("image"))
+    provisioning.note_version(session, session.get_flag("image"), CURRENT.version)
     disabled = _parse_k3s_arguments(session)
     mappings = [
         m for text in session.flags.get("port", ()) for m in _parse_port(session, text, names)
@@ -113,7 +113,7 @@ def create_cluster(session: Session) -> None:
     if registry:
         workstation.docker.registries[registry] = registry_port
     session.print(
-        f"INFO Simulating Kubernetes {VERSION} on {', '.join(names)} (kubelab)",
+        f"INFO Simulating Kubernetes {CURRENT.version} on {', '.join(names)} (kubelab)",
         f"INFO Cluster '{name}' created successfully!",
         "INFO You can now use it like this:",
         "kubectl cluster-info",
@@ -423,7 +423,7 @@ def delete_registry(session: Session) -> None:
 def show_version(session: Session) -> None:
     """Print the version of k3d that this stand-in follows."""
     session.print(
-        f"k3d version {K3D_VERSION} (simulated by kubelab)", f"k3s version {VERSION}-k3s1"
+        f"k3d version {K3D_VERSION} (simulated by kubelab)", f"k3s version {CURRENT.version}-k3s1"
     )
 
 

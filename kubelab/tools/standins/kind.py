@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from kubelab.node.kubelet.node.node_status import VERSION
+from kubelab.api.release import PREVIOUS
 from kubelab.node.proxy import config as proxy_config
 from kubelab.node.runtime.cri.api import ImageStatus
 from kubelab.tools.standins import images, provisioning, services
@@ -85,7 +85,8 @@ def create_cluster(session: Session) -> None:
     if leaders not in (1, 3):
         raise NotSimulated(f"a cluster with {leaders} control plane nodes", "Use one or three.")
     wanted = [session.get_flag("image"), *(get_field(entry, "image", str) for entry in entries)]
-    provisioning.note_version(session, next(filter(None, wanted), "").partition("@")[0])
+    image = next(filter(None, wanted), "").partition("@")[0]
+    provisioning.note_version(session, image, PREVIOUS.version)
 
     def prepare(local: LocalCluster) -> None:
         provisioning.replace_storage_class(
@@ -108,7 +109,7 @@ def create_cluster(session: Session) -> None:
     if not session.is_on("quiet"):
         session.log(
             f'Creating cluster "{name}" ...',
-            f" ✓ Simulating Kubernetes {VERSION} on {', '.join(local.nodes)} (kubelab)",
+            f" ✓ Simulating Kubernetes {PREVIOUS.version} on {', '.join(local.nodes)} (kubelab)",
             f'Set kubectl context to "{local.context}"',
             "You can now use your cluster with:",
             "",

@@ -11,8 +11,8 @@ import re
 import shlex
 
 from kubelab.api.objects import get
+from kubelab.api.release import PREVIOUS
 from kubelab.network import podclient
-from kubelab.node.kubelet.node.node_status import VERSION
 from kubelab.tools.standins import minikube_addons, minikube_images, nodes, provisioning, services
 from kubelab.tools.standins.component_settings import ComponentSettings, copy_kubelet_flags
 from kubelab.tools.standins.dashboard import announce_url, start_dashboard
@@ -73,7 +73,9 @@ def start(session: Session) -> None:
     """Create a cluster, or start one that is stopped."""
     workstation, name = session.workstation, get_profile_name(session)
     addons, settings = session.get_list("addons"), _parse_extra_config(session)
-    provisioning.note_version(session, _get_setting(session, "kubernetes-version"))
+    provisioning.note_version(
+        session, _get_setting(session, "kubernetes-version"), PREVIOUS.version
+    )
     if session.get_flag("cni", "auto") != "auto":
         session.note(
             f"--cni={session.get_flag('cni')} is not simulated; {provisioning.NETWORK_NOTE}"
@@ -173,7 +175,7 @@ def _create_cluster(session: Session, name: str, settings: ComponentSettings) ->
         etcd=leaders,
         runtime=runtime,
     )
-    session.print(f"* Started Kubernetes {VERSION} on {', '.join(local.nodes)}")
+    session.print(f"* Started Kubernetes {PREVIOUS.version} on {', '.join(local.nodes)}")
     return local
 
 
@@ -529,7 +531,15 @@ def list_profiles(session: Session) -> None:
             '* No minikube profile was found. You can create one using "minikube start".', 14
         )
     rows = [
-        (one.name, "kubelab", LOOPBACK, VERSION, state, len(one.nodes), "*" * (one.name == active))
+        (
+            one.name,
+            "kubelab",
+            LOOPBACK,
+            PREVIOUS.version,
+            state,
+            len(one.nodes),
+            "*" * (one.name == active),
+        )
         for one, state in states
     ]
     session.print_table(

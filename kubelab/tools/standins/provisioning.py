@@ -9,7 +9,6 @@ from typing import Any
 from kubelab.api.formats import manifests
 from kubelab.api.names import validate_label_value, validate_qualified_name
 from kubelab.api.objects import Obj, name_of, namespace_of
-from kubelab.node.kubelet.node.node_status import VERSION
 from kubelab.tools.standins.invocation import CommandError
 from kubelab.tools.standins.local_cluster import LocalCluster, PortMapping
 from kubelab.tools.standins.tool import Session, parse_number
@@ -51,10 +50,10 @@ def check_node_count(count: int) -> None:
         )
 
 
-def note_version(session: Session, wanted: str) -> None:
-    """Say so if a lab sheet asks for another Kubernetes version than the simulated one."""
-    if wanted and wanted not in ("stable", "latest") and VERSION.lstrip("v") not in wanted:
-        session.note(f"only Kubernetes {VERSION} is simulated, so it is used instead of {wanted}.")
+def note_version(session: Session, wanted: str, version: str) -> None:
+    """Say so if a lab sheet asks for another Kubernetes version than the one that it gets."""
+    if wanted and wanted not in ("stable", "latest") and version.lstrip("v") not in wanted:
+        session.note(f"this cluster starts at Kubernetes {version} instead of {wanted}.")
 
 
 def parse_ports(session: Session, text: str) -> list[PortMapping]:

@@ -123,7 +123,9 @@ def test_every_stored_kind_has_a_table() -> None:
             continue
         empty = freeze({"kind": kind.list_kind, "metadata": {}, "items": []})
         columns = tables.convert_to_table(kind, empty, EPOCH_NS)["columnDefinitions"]
-        assert [column["name"] for column in columns if column["format"] == "name"], kind
+        # Upstream's printers.go does not mark the name of a StorageVersionMigration.
+        has_name = any(column["format"] == "name" for column in columns)
+        assert has_name == (kind.kind != "StorageVersionMigration"), kind
 
 
 def test_custom_resource_shows_its_printer_columns() -> None:

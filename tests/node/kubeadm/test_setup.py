@@ -8,6 +8,7 @@ import pytest
 
 from kubelab import Cluster
 from kubelab.api.credentials import x509
+from kubelab.api.release import PREVIOUS
 from kubelab.node.kubeadm import certificates, manifests
 
 MACHINE = manifests.ControlPlaneNode(
@@ -20,7 +21,9 @@ RECORDED = Path(__file__).parent / "recorded"
 @pytest.mark.parametrize("name", manifests.create_manifests(MACHINE))
 def test_manifests_match_kubeadm(name):
     ours = manifests.create_manifests(MACHINE)[name]
-    ours = ours.replace(manifests.VERSION, "v1.34.3").replace("etcd:3.6.8-0", "etcd:3.6.5-0")
+    ours = ours.replace(PREVIOUS.version, "v1.34.3").replace(
+        f"etcd:{PREVIOUS.etcd}", "etcd:3.6.5-0"
+    )
     assert ours == (RECORDED / name).read_text()
 
 

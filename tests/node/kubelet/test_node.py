@@ -47,7 +47,7 @@ def test_node_with_a_pod_cidr_registers_as_ready() -> None:
         {"type": "InternalIP", "address": "192.168.0.11"},
         {"type": "Hostname", "address": NODE},
     ]
-    assert node["status"]["nodeInfo"]["kubeletVersion"] == "v1.36.2"
+    assert node["status"]["nodeInfo"]["kubeletVersion"] == "v1.37.1"
     assert node["status"]["allocatable"]["cpu"] == "4"
 
 

@@ -11,7 +11,7 @@ pytestmark = pytest.mark.slow
 
 FLAVOURS = {
     "containerd": ("containerd://", "containerd://2."),
-    "cri-o": ("cri-o://", "cri-o://1.36."),
+    "cri-o": ("cri-o://", "cri-o://1.37."),
     "docker": ("docker://", "docker://29."),
     "dockershim": ("docker://", "docker://20."),
     "rkt": ("rkt://", "rkt://1.30."),

@@ -45,7 +45,7 @@ spec:
 }
 
 TALE: tuple[tuple[str, int, str], ...] = (
-    ("version", 0, "Server Version: v1.36.2"),
+    ("version", 0, "Server Version: v1.37.1"),
     ("cluster-info", 0, "Kubernetes control plane"),
     ("api-versions", 0, "apps/v1"),
     ("api-resources --namespaced=false", 0, "persistentvolumes"),

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 
 from kubelab import Cluster
+from kubelab.api.release import CURRENT
 from kubelab.tools.kubectl.commands import execute
 
 pytestmark = pytest.mark.slow
@@ -35,6 +36,13 @@ UNEQUAL = {
     294: "no kubeconfig", 295: "no kubeconfig", 296: "no kubeconfig", 298: "no kubeconfig",
     311: "a path of another machine",
 }  # fmt: skip
+
+# What 1.37 serves beyond the recorded server, according to api/discovery in its source.
+NEW_LINES = re.compile(
+    r"^(clustertrustbundles|podcertificaterequests|devicetaintrules|storageversionmigrations"
+    r"|storagemigration\.k8s\.io/v1)\b.*\n",
+    re.MULTILINE,
+)
 
 
 def masked(text: str) -> str:
@@ -76,10 +84,10 @@ def test_output_matches_recordings(tmp_path: Path, monkeypatch: pytest.MonkeyPat
             continue  # This cluster has a single user, who has every permission.
         stdin = request.get("stdin", "")
         code, out, err = execute(cluster, request["args"], stdin, first["namespace"])
-        ours = (code, masked(out), masked(err))
+        ours = (code, masked(NEW_LINES.sub("", out)), masked(err))
         theirs = (
             recorded["exit"],
-            masked(recorded.get("stdout", "")),
+            masked(recorded.get("stdout", "").replace("v1.36.2", CURRENT.version)),
             masked(recorded.get("stderr", "")),
         )
         if ours != theirs:

@@ -89,7 +89,10 @@ _EMPTY: dict[tuple[str, str], dict[str, object]] = {
         "desiredHealthy": 0,
         "expectedPods": 0,
     },
+    ("certificates.k8s.io", "PodCertificateRequest"): {},
+    ("resource.k8s.io", "DeviceTaintRule"): {},
     ("resource.k8s.io", "ResourceClaim"): {},
+    ("storagemigration.k8s.io", "StorageVersionMigration"): {},
     ("storage.k8s.io", "VolumeAttachment"): {"attached": False},
 }
 EMPTY_STATUS: dict[tuple[str, str], Obj] = {key: freeze(value) for key, value in _EMPTY.items()}

@@ -16,6 +16,7 @@ from typing import Any
 from kubelab.api import kinds
 from kubelab.api.kinds import CustomKind, Kind
 from kubelab.api.objects import Obj, freeze, thaw
+from kubelab.api.release import CURRENT
 from kubelab.api.rest import Request, Response
 from kubelab.api.schema import openapi
 from kubelab.control_plane.apiserver.handlers import etag
@@ -28,7 +29,7 @@ PROTOBUF = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"
 ACCEPTED_PROTOBUF_V2 = (PROTOBUF, "application/com.github.proto-openapi.spec.v2@v1.0+protobuf")
 PROTOBUF_V3 = "application/com.github.proto-openapi.spec.v3.v1.0+protobuf"
 ACCEPTED_PROTOBUF_V3 = (PROTOBUF_V3, "application/com.github.proto-openapi.spec.v3@v1.0+protobuf")
-INFO = {"title": "Kubernetes", "version": "v1.36.2"}
+INFO = {"title": "Kubernetes", "version": CURRENT.version}
 Rows = tuple[Kind, ...]
 ANY = {"type": "object"}
 

@@ -20,6 +20,7 @@ from kubelab.api.objects import (
     EMPTY,
     Arr,
     Obj,
+    controller_of,
     get,
     memoize_by_identities,
     merge_fields,
@@ -42,7 +43,7 @@ from kubelab.control_plane.apiserver.handlers import (
 )
 from kubelab.control_plane.apiserver.handlers.pending import ConditionalWrite, PendingRequest
 from kubelab.control_plane.apiserver.recording.progress import with_definition
-from kubelab.control_plane.apiserver.registry import service_allocator, strategy
+from kubelab.control_plane.apiserver.registry import disabled_fields, service_allocator, strategy
 from kubelab.control_plane.apiserver.schemas.validation import get_ratcheting_warnings
 from kubelab.control_plane.apiserver.storage import etcd_keys
 from kubelab.control_plane.apiserver.validation import (
@@ -70,6 +71,7 @@ if TYPE_CHECKING:
     from kubelab.control_plane.apiserver.server import APIServer
 
 TERMINATING = "create not allowed while custom resource definition is terminating"
+CONTROLLERS = ("system:kube-controller-manager", "system:serviceaccount:kube-system:")
 
 
 # Create.
@@ -145,6 +147,8 @@ def plan_create(
         obj = security_profiles.apply_apparmor_annotations(obj)
     user_info = authentication.get_user_info(pending.request)
     progress.enter(Stage.VALIDATION, with_definition(SERVER, kind))
+    if not _is_copied_from_template(pending, obj):
+        obj = disabled_fields.drop_disabled_fields(kind, obj)
     obj = strategy.prepare_create(kind, Obj(obj, metadata=metadata), user_info)
     progress.add(Stage.VALIDATION, REGISTRY, obj)
     problems = validation.validate_create(kind, obj, route.kind)
@@ -172,6 +176,15 @@ def plan_create(
     return ConditionalWrite(
         object_name, key, stored, 0, _drop_pruned_fields(kind, obj, stored), 201, extra
     )
+
+
+def _is_copied_from_template(pending: PendingRequest, obj: Obj) -> bool:
+    """Check whether a built-in controller creates an object for its owner.
+
+    A saved or imported template can have gated fields. If its copy lost them, the Deployment
+    controller would never recognize its ReplicaSet, and would create new ones without end.
+    """
+    return pending.request.user.startswith(CONTROLLERS) and controller_of(obj) is not None
 
 
 def _drop_pruned_fields(kind: Kind, obj: Obj, stored: Obj) -> Obj:
@@ -306,6 +319,7 @@ def plan_update(
         managers = field_manager.update_managed_fields(server, pending, kind, old, new, door)
     # Run the strategy after admission, so that values restored by admission are not changes.
     new = chain.mutate(AdmissionRequest(server, pending, kind, "UPDATE", new, old))
+    new = disabled_fields.drop_disabled_fields(kind, new, old)
     new = strategy.prepare_update(kind, old, new, route.subresource, format_timestamp(server.now))
     progress.add(Stage.VALIDATION, REGISTRY, new)
     progress.enter(Stage.VALIDATION, ESCALATION)

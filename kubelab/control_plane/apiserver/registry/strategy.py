@@ -43,6 +43,7 @@ KINDS_WITHOUT_GENERATION = frozenset((
     "RuntimeClass", "Role", "ClusterRole", "RoleBinding", "ClusterRoleBinding",
     "ControllerRevision", "HorizontalPodAutoscaler", "CertificateSigningRequest", "ServiceCIDR",
     "IPAddress", "VolumeAttributesClass", "APIService", "ResourceClaim", "ResourceClaimTemplate",
+    "ClusterTrustBundle", "PodCertificateRequest", "StorageVersionMigration",
 ))  # fmt: skip
 # Kinds without a spec that still get a generation when they are created.
 COUNTED_AT_CREATION = ("EndpointSlice", "PriorityClass", "PodTemplate")
@@ -74,6 +75,7 @@ ALLOW_CREATE_ON_UPDATE = (
 # Kinds whose status subresource ignores all metadata changes, then those that ignore one field.
 STATUS_ONLY_KINDS = (
     "APIService",
+    "DeviceTaintRule",
     "FlowSchema",
     "PodCertificateRequest",
     "PriorityLevelConfiguration",
@@ -139,6 +141,8 @@ def prepare_update(kind: Kind, old: Obj, new: Obj, subresource: str, now: str = 
     hook = UPDATE.get((kind.group, kind.kind))
     if hook and not subresource:
         new = hook(old, new)
+    if kind.built_in_name == "DeviceTaintRule":
+        new = _set_time_added(new, now, old)
     counts = counts_generation(kind) or kind.built_in_name == "EndpointSlice"
     # Adding ephemeral containers through their subresource also changes the spec.
     if (
@@ -308,6 +312,19 @@ def _create_volume(obj: Obj, who: Obj) -> Obj:
     return with_(obj, ("status", "lastPhaseTransitionTime"), moment)  # type: ignore[no-any-return]
 
 
+def _create_taint_rule(obj: Obj, who: Obj) -> Obj:
+    return _set_time_added(obj, obj["metadata"]["creationTimestamp"])
+
+
+def _set_time_added(rule: Obj, now: str, old: Obj = EMPTY) -> Obj:
+    """Date a DeviceTaintRule's taint if it has no time, or a new effect with the old time."""
+    taint, before = (get(one, "spec", "taint", default=EMPTY) for one in (rule, old))
+    added = taint.get("timeAdded")
+    is_outdated = added == before.get("timeAdded") and taint.get("effect") != before.get("effect")
+    result: Obj = with_(rule, ("spec", "taint", "timeAdded"), now)
+    return result if is_outdated or not added else rule
+
+
 def _create_definition(obj: Obj, who: Obj) -> Obj:
     versions = get(obj, "spec", "versions", default=())
     stored = [v.get("name", "") for v in versions if v.get("storage")]
@@ -346,6 +363,7 @@ FIRST_STATUS: dict[tuple[str, str], Obj] = {
     ("policy", "PodDisruptionBudget"): Obj(
         currentHealthy=0, desiredHealthy=0, disruptionsAllowed=0, expectedPods=0
     ),
+    ("storage.k8s.io", "CSINode"): EMPTY,
     ("storage.k8s.io", "VolumeAttachment"): Obj(attached=False),
     ("apiextensions.k8s.io", "CustomResourceDefinition"): freeze(
         {"conditions": None, "acceptedNames": {"plural": "", "kind": ""}, "storedVersions": []}
@@ -357,6 +375,9 @@ FIRST_STATUS: dict[tuple[str, str], Obj] = {
     ("flowcontrol.apiserver.k8s.io", "PriorityLevelConfiguration"): EMPTY,
     ("resource.k8s.io", "ResourceClaim"): EMPTY,
     ("networking.k8s.io", "ServiceCIDR"): EMPTY,
+    ("certificates.k8s.io", "PodCertificateRequest"): EMPTY,
+    ("resource.k8s.io", "DeviceTaintRule"): EMPTY,
+    ("storagemigration.k8s.io", "StorageVersionMigration"): EMPTY,
 }
 CREATE: dict[tuple[str, str], Callable[[Obj, Obj], Obj]] = {
     ("", "Pod"): _create_pod,
@@ -365,6 +386,7 @@ CREATE: dict[tuple[str, str], Callable[[Obj, Obj], Obj]] = {
     ("", "Service"): service_allocator.prepare_for_create,
     ("apps", "DaemonSet"): _create_daemonset,
     ("batch", "Job"): _create_job,
+    ("resource.k8s.io", "DeviceTaintRule"): _create_taint_rule,
     ("certificates.k8s.io", "CertificateSigningRequest"): certificates.prepare_for_create,
     ("apiextensions.k8s.io", "CustomResourceDefinition"): _create_definition,
 }

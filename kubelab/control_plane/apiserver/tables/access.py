@@ -143,6 +143,33 @@ def _print_priority_level(obj: Obj, now_ns: int) -> list[Any]:
     ]
 
 
+def _print_trust_bundle(obj: Obj, now_ns: int) -> list[Any]:
+    return [name_of(obj), _get_spec_field(obj, "signerName") or NONE]
+
+
+def _get_last_true_condition(obj: Obj, types: tuple[str, ...], default: str) -> str:
+    conditions = get(obj, "status", "conditions") or ()
+    true = [one.get("type") for one in conditions if one.get("status") == "True"]
+    return next((str(one) for one in reversed(true) if one in types), default)
+
+
+def _print_pod_certificate_request(obj: Obj, now_ns: int) -> list[Any]:
+    fields = ("podName", "serviceAccountName", "nodeName", "signerName")
+    annotations = _get_spec_field(obj, "unverifiedUserAnnotations", default={})
+    return [
+        name_of(obj),
+        *(_get_spec_field(obj, field) for field in fields),
+        _get_last_true_condition(obj, ("Issued", "Denied", "Failed"), "Pending"),
+        ",".join(f"{key}={value}" for key, value in sorted(annotations.items())) or NONE,
+    ]
+
+
+def _print_migration(obj: Obj, now_ns: int) -> list[Any]:
+    parts = (_get_spec_field(obj, "resource", field) for field in ("resource", "group"))
+    state = _get_last_true_condition(obj, ("Running", "Failed", "Succeeded"), "Unknown")
+    return [name_of(obj), ".".join(filter(None, parts)), state]
+
+
 BINDING = "Name!, Role, Age, Users+, Groups+, ServiceAccounts+"
 POLICY_BINDING = "Name!, PolicyName, ParamRef, Age"
 WEBHOOKS = "Name!, Webhooks#, Age"
@@ -153,6 +180,13 @@ ROWS: dict[str, tuple[str, Any]] = {
         "Name!, Age, SignerName, Requestor, RequestedDuration, Condition",
         _print_csr,
     ),
+    "ClusterTrustBundle": ("Name!, SignerName", _print_trust_bundle),
+    "PodCertificateRequest": (
+        "Name!, PodName, ServiceAccountName, NodeName, SignerName, State, "
+        "UnverifiedUserAnnotations+",
+        _print_pod_certificate_request,
+    ),
+    "StorageVersionMigration": ("Name, Resource, Status", _print_migration),
     "PodDisruptionBudget": (
         "Name!, Min Available, Max Unavailable, Allowed Disruptions#, Age",
         _print_pod_disruption_budget,

@@ -43,6 +43,7 @@ MAX_LIST_ITEMS, MAX_EXPRESSION_BYTES, MAX_ATTRIBUTE_VALUE_BYTES = 32, 10 * 1024,
 MAX_SUBREQUESTS, MAX_DEVICES, MAX_ATTRIBUTES = 8, 128, 32
 ADMIN = "resource.kubernetes.io/admin-access"
 MODES = ("All", "ExactCount")
+TAINT_EFFECTS = ("NoExecute", "NoSchedule", "None")
 NOT_POSITIVE = "must be greater than zero"
 NO_REQUEST = (
     "must be the name of a request in the claim or the name of a request and a subrequest "
@@ -427,7 +428,27 @@ def validate_resource_slice_update(old: Obj, new: Obj) -> Errors:
         yield from validate_immutable_field(old, new, field)
 
 
+def validate_device_taint_rule(obj: Obj) -> Errors:
+    """Validate the taint of a DeviceTaintRule, and the driver and device that it selects."""
+    selector = get(obj, "spec", "deviceSelector", default=EMPTY)
+    if (driver := selector.get("driver")) is not None:
+        yield from _validate_driver_name(driver, "spec.deviceSelector.driver")
+    if (device := selector.get("device")) is not None:
+        problems = formats.validate_dns1123_label(device)
+        yield from iter_invalid_errors("spec.deviceSelector.device", device, problems)
+    key, value, effect = (
+        get(obj, "spec", "taint", one) or "" for one in ("key", "value", "effect")
+    )
+    yield from iter_invalid_errors("spec.taint.key", key, formats.validate_qualified_name(key))
+    yield from iter_invalid_errors("spec.taint.value", value, formats.validate_label_value(value))
+    if not effect:
+        yield required("spec.taint.effect")
+    elif effect not in TAINT_EFFECTS:
+        yield unsupported("spec.taint.effect", effect, TAINT_EFFECTS)
+
+
 CREATE: dict[tuple[str, str], Callable[[Obj], Errors]] = {
+    ("resource.k8s.io", "DeviceTaintRule"): validate_device_taint_rule,
     (rules.GROUP, "DeviceClass"): validate_device_class,
     (rules.GROUP, "ResourceClaim"): validate_resource_claim,
     (rules.GROUP, "ResourceClaimTemplate"): validate_resource_claim_template,

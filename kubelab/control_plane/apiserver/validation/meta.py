@@ -91,7 +91,7 @@ def get_name_checker(kind: Kind) -> NameChecker:
         return formats.validate_dns1123_subdomain
     if kind.kind in _LABEL_NAMES:
         return formats.validate_dns1123_label
-    if kind.kind in _PATH_NAMES:
+    if kind.kind in _PATH_NAMES or kind.kind == "ClusterTrustBundle":
         return formats.check_path_segment
     return check_cron_job_name if kind.kind == "CronJob" else formats.validate_dns1123_subdomain
 
@@ -107,7 +107,7 @@ def validate_object_meta(kind: Kind, obj: Obj) -> Errors:
         yield from iter_invalid_errors("metadata.generateName", prefix, form(probe))
     if not name:
         yield required("metadata.name", "name or generateName is required")
-    elif kind.built_in_name not in ("IPAddress", "CustomResourceDefinition"):
+    elif kind.built_in_name not in ("ClusterTrustBundle", "CustomResourceDefinition", "IPAddress"):
         yield from iter_invalid_errors("metadata.name", name, form(name))
     namespace = meta.get("namespace") or ""
     if kind.namespaced:

@@ -1,6 +1,6 @@
-"""Validation of ControllerRevisions, RuntimeClasses, CSIDrivers and VolumeAttachments.
+"""Validation of the kinds with few rules, such as RuntimeClass and CSIDriver.
 
-Upstream: pkg/apis/{apps,node,storage}/validation.
+Upstream: pkg/apis/{apps,node,storage,storagemigration}/validation.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from kubelab.control_plane.apiserver.validation.meta import (
     validate_immutable_field,
     validate_non_negative,
 )
-from kubelab.sim.tree import EMPTY, Obj
+from kubelab.sim.tree import EMPTY, Obj, get
 
 MIN_TOKEN_SECONDS, MAX_TOKEN_SECONDS = 600, 1 << 32
 
@@ -93,14 +93,32 @@ def validate_volume_attachment_update(old: Obj, new: Obj) -> Errors:
         yield invalid_value("spec", internal, formats.IMMUTABLE)
 
 
+def validate_migration(obj: Obj) -> Errors:
+    """Validate the resource that a StorageVersionMigration names."""
+    for field, check in (
+        ("resource", formats.validate_dns1123_label),
+        ("group", formats.validate_dns1123_subdomain),
+    ):
+        if value := get(obj, "spec", "resource", field):
+            yield from iter_invalid_errors(f"spec.resource.{field}", value, check(value))
+        elif field == "resource":
+            yield required("spec.resource.resource", "resource is required to be set")
+
+
+def validate_migration_update(old: Obj, new: Obj) -> Errors:
+    yield from validate_immutable_field(old, new, "spec")
+
+
 CREATE: dict[tuple[str, str], Callable[[Obj], Errors]] = {
     ("apps", "ControllerRevision"): validate_controller_revision,
     ("node.k8s.io", "RuntimeClass"): validate_runtime_class,
     ("storage.k8s.io", "CSIDriver"): validate_csi_driver,
     ("storage.k8s.io", "VolumeAttachment"): validate_volume_attachment,
+    ("storagemigration.k8s.io", "StorageVersionMigration"): validate_migration,
 }
 UPDATE: dict[tuple[str, str], Callable[[Obj, Obj], Errors]] = {
     ("apps", "ControllerRevision"): validate_controller_revision_update,
     ("node.k8s.io", "RuntimeClass"): validate_runtime_class_update,
     ("storage.k8s.io", "VolumeAttachment"): validate_volume_attachment_update,
+    ("storagemigration.k8s.io", "StorageVersionMigration"): validate_migration_update,
 }

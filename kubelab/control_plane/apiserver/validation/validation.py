@@ -34,6 +34,7 @@ from kubelab.control_plane.apiserver.validation import (
     policies,
     services,
     small_kinds,
+    trust,
     workloads,
 )
 from kubelab.control_plane.apiserver.validation.meta import Errors
@@ -55,6 +56,7 @@ CREATE: dict[tuple[str, str], Create] = {
     **networking.CREATE,
     **services.CREATE,
     **small_kinds.CREATE,
+    **trust.CREATE,
     **workloads.CREATE,
 }
 UPDATE: dict[tuple[str, str], Update] = {
@@ -68,6 +70,7 @@ UPDATE: dict[tuple[str, str], Update] = {
     **networking.UPDATE,
     **services.UPDATE,
     **small_kinds.UPDATE,
+    **trust.UPDATE,
     **workloads.UPDATE,
 }
 

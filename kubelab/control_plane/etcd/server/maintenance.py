@@ -17,6 +17,7 @@ from contextlib import contextmanager
 from typing import Any, NamedTuple
 
 from kubelab.api.etcd_events import Membership
+from kubelab.api.release import ETCD
 from kubelab.control_plane.etcd import admin, records
 from kubelab.control_plane.etcd.consensus.raftlog import ConfChange
 from kubelab.control_plane.etcd.errors import (
@@ -48,8 +49,8 @@ from kubelab.control_plane.etcd.store.mvcc import Store
 from kubelab.control_plane.etcd.store.sizes import compute_size_bound
 from kubelab.sim.kernel import SECOND
 
-VERSION = "3.6.14"
-STORAGE_VERSION = "3.6.0"
+VERSION = ETCD
+STORAGE_VERSION = f"{ETCD.rpartition('.')[0]}.0"
 QUOTA_BYTES = 2 * 1024**3
 
 # The space that a write may need beyond its payload, and an allowance for an API object.

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from kubelab.api.release import COREDNS
 from kubelab.network.dns.chain import Action, Chain, Next, Plugin, Server
 from kubelab.network.dns.controller import Controller
 from kubelab.network.dns.names import PluginReply, match_zone
@@ -15,7 +16,7 @@ from kubelab.network.dns.plugins.cache import count_entries
 from kubelab.network.dns.wire import Query
 from kubelab.sim.records.metrics import Family, Sample, counter, gauge
 
-VERSION = "1.14.2"
+VERSION = COREDNS.removeprefix("v")
 BUILD_INFO = gauge("coredns_build_info", "The version of CoreDNS.", [({"version": VERSION}, 1)])
 
 

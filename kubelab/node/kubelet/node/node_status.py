@@ -14,11 +14,11 @@ from collections.abc import Iterable
 from typing import Any, NamedTuple
 
 from kubelab.api.objects import EMPTY, NOTHING, Obj, freeze, get, merge_fields, name_of
+from kubelab.api.release import CURRENT
 from kubelab.node.kubelet.config import DEFAULTS, compute_allocatable
 from kubelab.node.runtime.cri.api import ImageStatus
 from kubelab.node.runtime.filesystem.disk import KERNEL_VERSION, OS_IMAGE, get_machine_digest
 
-VERSION = "v1.36.2"
 PORT = 10250
 LEASE, LEASE_NAMESPACE, LEASE_SECONDS = "coordination.k8s.io/v1/Lease", "kube-node-lease", 40
 CAPACITY: Obj = freeze(
@@ -65,7 +65,7 @@ class ObservedState(NamedTuple):
     booted_ns: int = 0
     # The kubelet's configuration, which can reduce the node's resources.
     config: Obj = DEFAULTS
-    version: str = VERSION
+    version: str = CURRENT.version
 
 
 def get_platform_labels(name: str) -> dict[str, str]:

@@ -17,6 +17,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from kubelab.api.objects import EMPTY, Obj, get
+from kubelab.api.release import get_minor
 from kubelab.network.payloads import GRPC_HEALTH, HttpRequest, RequestOutcome
 from kubelab.node.kubelet.pod import container_actions, env
 from kubelab.node.kubelet.prober import targets
@@ -34,7 +35,6 @@ if TYPE_CHECKING:
 
 LIVENESS, READINESS, STARTUP = "liveness", "readiness", "startup"
 KINDS = (STARTUP, LIVENESS, READINESS)
-PROBE_HEADERS = (("User-Agent", "kube-probe/1.36"), ("Accept", "*/*"))
 MAX_OUTPUT_LENGTH = 10 * 1024
 
 # The Event reason and wording for each outcome other than success.
@@ -309,7 +309,7 @@ class Prober:
 
     def _send_request(self, key: Key, probe: Probe, target: targets.ProbeTarget) -> None:
         """Send a probe request from the node. A program on this node responds immediately."""
-        probe.target, payload = target, _build_payload(probe.spec, target)
+        probe.target, payload = target, _build_payload(probe.spec, target, self.kubelet.version)
         timeout = max(probe.expires_ns - self.kubelet.now, 1) / SECOND
         kubelet, host, port = self.kubelet, target.host, target.port
         kernel, runtime = kubelet.kernel, kubelet.runtime
@@ -484,7 +484,9 @@ def _get_initial_delay_end_ns(probe: Probe, record: ContainerStatus) -> int:
     return (record.started_ns // SECOND + delay) * SECOND
 
 
-def _build_payload(spec: Obj, target: targets.ProbeTarget) -> HttpRequest | str | None:
+def _build_payload(
+    spec: Obj, target: targets.ProbeTarget, version: str
+) -> HttpRequest | str | None:
     if "httpGet" not in spec:
         return GRPC_HEALTH if "grpc" in spec else None
     headers = [
@@ -493,7 +495,8 @@ def _build_payload(spec: Obj, target: targets.ProbeTarget) -> HttpRequest | str 
         if not (target.has_new_host and header["name"].lower() == "host")
     ]
     tls = target.scheme == "https"
-    return HttpRequest("GET", target.host, target.path, (*PROBE_HEADERS, *headers), tls=tls)
+    own = ("User-Agent", f"kube-probe/1.{get_minor(version)}"), ("Accept", "*/*")
+    return HttpRequest("GET", target.host, target.path, (*own, *headers), tls=tls)
 
 
 def _is_first_result_due_soon(probe: Probe, record: ContainerStatus) -> bool:

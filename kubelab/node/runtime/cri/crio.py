@@ -10,6 +10,7 @@ Upstream: github.com/cri-o/cri-o, server/sandbox_run_linux.go with drop_infra_ct
 
 from __future__ import annotations
 
+from kubelab.api.release import CURRENT
 from kubelab.node.runtime.cri.api import SandboxConfig
 from kubelab.node.runtime.cri.errors import CannotStart
 from kubelab.node.runtime.cri.runtime_service import Runtime
@@ -21,7 +22,7 @@ class CriO(Runtime):
 
     flavour = "cri-o"
     prefix = "cri-o://"
-    version = "cri-o://1.36.0"
+    version = f"cri-o://{CURRENT.name}.0"
     socket = "/var/run/crio/crio.sock"
     checks_early = True
     steps = {

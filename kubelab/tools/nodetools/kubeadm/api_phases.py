@@ -13,6 +13,7 @@ from kubelab.addons import defaults
 from kubelab.api import kinds
 from kubelab.api.formats import manifests, yamltext
 from kubelab.api.objects import Obj, freeze, get, name_of, namespace_of, with_
+from kubelab.api.release import get_series
 from kubelab.api.rest import build_url
 from kubelab.node.kubeadm import objects
 from kubelab.node.kubeadm.manifests import PKI
@@ -124,15 +125,18 @@ def create_bootstrap_token(setup: Setup) -> None:
 
 
 def install_coredns(setup: Setup) -> None:
-    apply_objects(setup, defaults.build_dns_objects(address=setup.machine.dns_address))
+    address, image = setup.machine.dns_address, get_series(setup.machine.version).coredns_image
+    apply_objects(setup, defaults.build_dns_objects(address=address, image=image))
     setup.print("[addons] Applied essential addon: CoreDNS")
 
 
 def install_kube_proxy(setup: Setup) -> None:
     machine, path = setup.machine, ("data", proxy_config.FILE)
-    (config_map,) = defaults.build_kube_proxy_objects(machine.pod_cidr or '""')
+    mode = get_series(machine.version).proxy_mode
+    (config_map,) = defaults.build_kube_proxy_objects(machine.pod_cidr or '""', mode)
     if setup.config.proxy:
         settings = {**manifests.load_configuration(get(config_map, *path)), **setup.config.proxy}
+        settings["mode"] = settings["mode"] or mode
         config_map = with_(config_map, path, yamltext.to_yaml(freeze(settings)))
     config_map = objects.build_kube_proxy_config_map(machine, config_map)
     apply_objects(setup, [config_map, *objects.build_kube_proxy_objects(machine.version)])

@@ -14,8 +14,9 @@ from kubelab.api.command_line import NotSimulated, Options
 from kubelab.api.credentials import bootstraptokens
 from kubelab.api.formats import manifests, yamltext
 from kubelab.api.objects import EMPTY, Obj, freeze, get
+from kubelab.api.release import CURRENT, PREVIOUS, get_series
 from kubelab.network import load_balancer
-from kubelab.node.kubeadm import objects
+from kubelab.node.kubeadm import objects, packages
 from kubelab.node.kubeadm.manifests import PKI, ControlPlaneNode
 from kubelab.sim.records.differences import compare_settings, list_notices
 from kubelab.tools.nodetools.api_client import NodeEnvironment
@@ -49,7 +50,6 @@ SIMULATED_FIELDS = (
 )
 OWN_KINDS = ("InitConfiguration", "ClusterConfiguration")
 COMPONENT_KINDS = ("KubeletConfiguration", "KubeProxyConfiguration")
-API_VERSIONS = ("kubeadm.k8s.io/v1beta4", "kubeadm.k8s.io/v1beta3")
 DNS_NAME = r"[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?"
 
 
@@ -91,10 +91,7 @@ def load_file(run: ProgramRun, options: Options) -> ConfigFile:
     fields: dict[str, object] = {}
     for kind, document in documents.items():
         if kind in OWN_KINDS:
-            if document.get("apiVersion") not in API_VERSIONS:
-                raise build_exit_error(
-                    f"{path}: the apiVersion of {kind} must be {API_VERSIONS[0]}"
-                )
+            _check_api_version(run, path, kind, document.get("apiVersion"))
             fields |= document
         elif kind not in COMPONENT_KINDS:
             run.script.error(f"[config] WARNING: Ignored configuration document with Kind={kind}")
@@ -112,6 +109,24 @@ def load_file(run: ProgramRun, options: Options) -> ConfigFile:
     return ConfigFile(
         freeze(fields), *(freeze(documents.get(kind, {})) for kind in COMPONENT_KINDS)
     )
+
+
+def _check_api_version(run: ProgramRun, path: str, kind: str, api_version: object) -> None:
+    installed = packages.get_installed_version(run.script.files.text(packages.DPKG), "kubeadm")
+    supported, earlier = (
+        [f"kubeadm.k8s.io/{version}" for version in series.kubeadm_apis]
+        for series in (get_series(installed), PREVIOUS)
+    )
+    if api_version in supported:
+        return
+    if api_version in earlier:
+        raise build_exit_error(
+            f'your configuration file uses an old API spec: "{api_version}" (kind: "{kind}"). '
+            f"Please use kubeadm v{PREVIOUS.name} instead and run 'kubeadm config migrate "
+            "--old-config old-config-file --new-config new-config-file', which will write the "
+            "new, similar spec using a newer API version."
+        )
+    raise build_exit_error(f"{path}: the apiVersion of {kind} must be {supported[0]}")
 
 
 def resolve(run: ProgramRun, options: Options, fields: Mapping[str, object]) -> ControlPlaneNode:
@@ -198,7 +213,9 @@ def _resolve_version(run: ProgramRun, text: str) -> str:
     installed = get_installed_release(run)
     if text in ("stable", "stable-1", f"stable-1.{installed.minor}"):
         return str(installed)
-    if not re.fullmatch(r"v?1\.3[5-7]\.[0-9]{1,2}", text):
+    # kubeadm can also deploy the minor version before its own.
+    minors = "|".join(map(str, range(PREVIOUS.number - 1, CURRENT.number + 1)))
+    if not re.fullmatch(rf"v?1\.({minors})\.[0-9]{{1,2}}", text):
         raise NotSimulated(f"Kubernetes {text}", f"This machine has the packages of {installed}.")
     return f"v{text.removeprefix('v')}"
 
@@ -220,12 +237,13 @@ def _iter_extra_args(fields: Mapping[str, object]) -> Iterator[tuple[str, str, s
 def print_defaults(run: ProgramRun, args: list[str]) -> int:
     """kubeadm config print init-defaults"""
     machine = resolve(run, common.parse_flags(args, ""), EMPTY)
+    cluster = objects.build_cluster_configuration(machine)
     init = {
-        "apiVersion": API_VERSIONS[0],
+        "apiVersion": cluster["apiVersion"],
         "kind": "InitConfiguration",
         "localAPIEndpoint": {"advertiseAddress": machine.address, "bindPort": 6443},
         "nodeRegistration": {"criSocket": objects.RUNTIME, "name": machine.name},
     }
-    documents = (init, objects.build_cluster_configuration(machine))
+    documents = (init, cluster)
     run.script.write("---\n".join(yamltext.to_yaml(freeze(one)) for one in documents))
     return 0

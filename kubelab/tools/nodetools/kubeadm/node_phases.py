@@ -10,7 +10,7 @@ from functools import partial
 
 from kubelab.api.formats import yamltext
 from kubelab.api.objects import freeze
-from kubelab.network.resolvconf import DNS_IMAGE
+from kubelab.api.release import get_series
 from kubelab.node.kubeadm import manifests, objects, packages
 from kubelab.node.kubelet.static_pods import DIRECTORY as MANIFESTS
 from kubelab.node.runtime.cri.api import CallResult
@@ -19,7 +19,6 @@ from kubelab.tools.nodetools.kubeadm.common import build_exit_error
 from kubelab.tools.nodetools.kubeadm.workflow import Setup
 from kubelab.tools.nodetools.requests import ProgramRun
 
-PAUSE_IMAGE = "registry.k8s.io/pause:3.10.1"
 ETCD_DATA_DIR = "/var/lib/etcd"
 KUBELET_SECONDS = CONTROL_PLANE_SECONDS = 240.0
 KUBELET_URL = "http://127.0.0.1:10248/healthz"
@@ -65,7 +64,8 @@ def check_control_plane(setup: Setup) -> Iterator[tuple[str, str]]:
 
 def list_images(version: str) -> list[str]:
     etcd_image, *programs = manifests.list_images(version)
-    return [*programs, DNS_IMAGE, PAUSE_IMAGE, etcd_image]
+    series = get_series(version)
+    return [*programs, series.coredns_image, series.pause_image, etcd_image]
 
 
 def pull_image(run: ProgramRun, image: str) -> None:

@@ -1,8 +1,8 @@
 """`kubeadm upgrade apply` and `kubeadm upgrade node`.
 
 An upgrade writes manifests with the new images, records the new version in the cluster's
-configuration, and rolls out kube-proxy. kubelab still behaves like 1.36.2, whichever version the
-components report.
+configuration, and rolls out kube-proxy. kubelab still behaves like the simulated release, whichever
+version the components report.
 
 Upstream: cmd/kubeadm/app/cmd/upgrade and phases/upgrade. Upgrading etcd and CoreDNS and rolling
 back a failed component are not simulated.

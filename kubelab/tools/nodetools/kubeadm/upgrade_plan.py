@@ -10,9 +10,9 @@ from typing import Any
 
 from kubelab.api.command_line import Options
 from kubelab.api.objects import get, name_of
-from kubelab.network.resolvconf import DNS_IMAGE
+from kubelab.api.release import PREVIOUS
 from kubelab.node.kubeadm import manifests
-from kubelab.node.kubeadm.manifests import ETCD_IMAGE, KUBERNETES_DIR
+from kubelab.node.kubeadm.manifests import KUBERNETES_DIR
 from kubelab.tools.kubectl.printers import tabwriter
 from kubelab.tools.nodetools import api_client
 from kubelab.tools.nodetools.kubeadm import certs, common
@@ -129,7 +129,7 @@ def _format_plan(
             if get(pod, "metadata", "labels", "component") == program:
                 image = pod["spec"]["containers"][0]["image"]
                 rows.append((program, pod["spec"]["nodeName"], _get_image_tag(image), str(target)))
-    dns, etcd_version = _get_image_tag(DNS_IMAGE), _get_image_tag(ETCD_IMAGE)
+    dns, etcd_version = PREVIOUS.coredns, PREVIOUS.etcd
     rows.append(("kube-proxy", "", str(current)[1:], str(target)))
     rows.append(("CoreDNS", "", dns, dns))
     rows += [

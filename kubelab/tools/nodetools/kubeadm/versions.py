@@ -7,12 +7,13 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from kubelab.api.release import PREVIOUS
 from kubelab.node.kubeadm import packages
 from kubelab.tools.nodetools.requests import ProgramRun
 
 
 class Release(NamedTuple):
-    """A version such as `v1.36.2`."""
+    """A version such as `v1.20.3`."""
 
     major: int
     minor: int
@@ -36,7 +37,7 @@ def get_installed_release(run: ProgramRun) -> Release:
     version = run.call_once(
         lambda: packages.get_installed_version(files.text(packages.DPKG), "kubeadm")
     )
-    return parse_release(version) or Release(1, 36, 2)
+    return parse_release(version) or Release(1, PREVIOUS.number, PREVIOUS.patch)
 
 
 def get_latest_patch_release(minor: int) -> Release | None:

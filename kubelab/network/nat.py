@@ -198,17 +198,19 @@ class Tables:
         self.filter: dict[str, Rules | ServiceChain] = {}
         self.mangle: dict[str, Rules | ServiceChain] = {}
         # The packets and bytes that have matched each rule, by table and chain.
-        self.counters: dict[tuple[str, str], dict[Rule | None, tuple[int, int]]] = {}
+        self.counters: dict[tuple[str, str], dict[Rule | None, list[int]]] = {}
 
     def count(self, matches: Iterable[RuleMatch], size: int, packets: int = 1) -> None:
         """Add packets of one size to the counters of the rules that they matched."""
         for table, chain, rule in matches:
-            counters = self.counters.setdefault((table, chain), {})
-            before = counters.get(rule, (0, 0))
-            counters[rule] = (before[0] + packets, before[1] + packets * size)
+            # A rule is slow to hash, so its counter is looked up once and changed in place.
+            counter = self.counters.setdefault((table, chain), {}).setdefault(rule, [0, 0])
+            counter[0] += packets
+            counter[1] += packets * size
 
     def get_counters(self, table: str, chain: str, rule: Rule | None) -> tuple[int, int]:
-        return self.counters.get((table, chain), {}).get(rule, (0, 0))
+        packets, size = self.counters.get((table, chain), {}).get(rule, (0, 0))
+        return packets, size
 
     def reset_counters(self, table: str, chain: str) -> None:
         self.counters.pop((table, chain), None)

@@ -374,7 +374,7 @@ class Router:
     def _resolve_host(self, client: Client, host: str) -> Resolution:
         """Return what a name resolves to for a client, and refresh it if necessary."""
         now, key = self.generator.now, (client.address, host)
-        lookup = self.lookups.get(key, CachedLookup(None, now, now))
+        lookup = self.lookups.get(key) or CachedLookup(None, now, now)
         domain = "".join(client.resolv_conf.get("searches", ())[:1])
         if now >= lookup.expires_ns:
             lookup = self.lookups[key] = lookup._replace(
@@ -489,9 +489,10 @@ class Router:
     def _build_service_route(self, destination: Destination) -> Route:
         """Build the route of a client that connects to a name or an IP address."""
         client, host = destination.client, destination.host
-        nowhere = NetworkPath(1.0, (client.node,), "", destination.port)
-        if reason := find_obstacle(self.generator.world, nowhere.nodes):
-            return _build_failing_route(destination, nowhere, "timeout", reason)
+        if reason := find_obstacle(self.generator.world, (client.node,)):
+            return _build_failing_route(
+                destination, _build_empty_path(destination), "timeout", reason
+            )
         addresses: tuple[str, ...] = (host,)
         lookup = None
         if not is_address(host):
@@ -502,16 +503,18 @@ class Router:
             )
             if not addresses:
                 reason = f"{client.name} could not resolve {host} ({resolution.reply})"
-                target = RouteTarget(nowhere, (client.name, ""), "dns", reason)
+                target = RouteTarget(
+                    _build_empty_path(destination), (client.name, ""), "dns", reason
+                )
                 target = target._replace(is_lookup_unanswered=resolution.rcode == "TIMEOUT")
-                return _build_route(destination, [target], [1])._replace(lookup=lookup)
+                return _build_route(destination, [target], [1], lookup=lookup)
             # Clients use the first address, and CoreDNS shuffles those of a headless Service.
             addresses = tuple(sorted(a for a in addresses if (":" in a) == (":" in addresses[0])))
         paths = [path for a in addresses for path in self._find_paths(client, a, destination.port)]
         targets = [self._get_target(path, destination) for path in paths]
         weights = [path.probability for path in paths]
-        route = _build_route(destination, targets, weights, all(path.in_turn for path in paths))
-        return route._replace(lookup=lookup)
+        in_turn = all(path.in_turn for path in paths)
+        return _build_route(destination, targets, weights, in_turn, lookup)
 
     def _build_upstream_route(self, destination: Destination) -> Route:
         """Build the route from nginx to the servers of an `upstream`."""
@@ -795,6 +798,11 @@ def get_hops_to(target: RouteTarget) -> tuple[Hop, ...]:
     return (*path.hops, Hop(target.node, "endpoint", target.pod or ends, "", ends, ends))
 
 
+def _build_empty_path(destination: Destination) -> NetworkPath:
+    """Return the path of a request that does not leave its client."""
+    return NetworkPath(1.0, (destination.client.node,), "", destination.port)
+
+
 def _is_refusing(route: Route) -> bool:
     return all(target.error in ("refused", "dns") for target in route.targets)
 
@@ -804,10 +812,11 @@ def _build_route(
     targets: list[RouteTarget],
     weights: list[float],
     in_turn: bool = False,
+    lookup: tuple[Client, Resolution] | None = None,
 ) -> Route:
     total = sum(weights)
     thresholds = tuple(accumulate(weight / total for weight in weights[:-1]))
-    return Route(destination.key, tuple(targets), thresholds, in_turn)
+    return Route(destination.key, tuple(targets), thresholds, in_turn, (), lookup)
 
 
 def _build_failing_route(

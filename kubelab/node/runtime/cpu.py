@@ -168,30 +168,42 @@ def _request_demand(container: Container, now: float) -> float:
     return queue.demand if now - queue.samples[-1][0] <= IDLE_SECONDS else 0.0
 
 
-def available_cores(container: Container, neighbors: Iterable[Container], now: float) -> float:
-    """Return the cores that a container can get, given what the others on its node want."""
-    claims = []
+def available_cores(
+    container: Container,
+    neighbors: Iterable[Container],
+    now: float,
+    constant: dict[str, float] | None = None,
+) -> float:
+    """Return the cores that a container can get, given what the others on its node want.
+
+    `constant` collects what each container wants apart from its requests, by ID. A caller may pass
+    it again for as long as no program has run.
+    """
+    claims, constant = [], {} if constant is None else constant
     for other in neighbors:
         if other is container or not other.running:
             continue
-        demand = (
-            resource_usage.declared_cores(other)
-            + resource_usage.busy_threads(other)
-            + _request_demand(other, now)
-        )
-        if demand:
+        if (own_demand := constant.get(other.id)) is None:
+            own_demand = resource_usage.declared_cores(other) + resource_usage.busy_threads(other)
+            constant[other.id] = own_demand
+        if demand := own_demand + _request_demand(other, now):
             claims.append(CpuClaim(min(demand, max_cores(other)), _get_cpu_weight(other)))
     own = CpuClaim(max_cores(container), _get_cpu_weight(container))
     return max(MIN_CORES, fair_share(own, claims, container.config.cpu.node_cores))
 
 
-def get_cpu_queue(container: Container, neighbors: Iterable[Container], now: float) -> CpuQueue:
+def get_cpu_queue(
+    container: Container,
+    neighbors: Iterable[Container],
+    now: float,
+    constant: dict[str, float] | None = None,
+) -> CpuQueue:
     """Return a container's queue, with its share of the CPU brought up to date."""
     if container.queue is None:
         container.queue = CpuQueue(now)
     sampled = container.queue.samples[-1]
     container.queue.record_sample(now)
-    cores = available_cores(container, neighbors, now)
+    cores = available_cores(container, neighbors, now, constant)
     # Busy loops in the same container compete with its requests, thread by thread.
     threads = resource_usage.busy_threads(container)
     container.queue.resize(now, max(cores - threads, cores / (1 + threads)))

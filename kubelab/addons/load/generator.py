@@ -95,6 +95,8 @@ CHANGES_PATHS: dict[str, tuple[str, ...] | None] = {
         "login_input",
     ),
 }
+# Those of them that have an instance on each node, which changes nothing on the others.
+CHANGES_OWN_NODE = ("kube-network-policies", "kube-proxy", "runtime")
 # The roles whose events can change what happens at the end of a path.
 CHANGES_TARGETS = ("runtime", "ingress-nginx", "traefik", "nginx-gateway-proxy")
 # The verbs that use a container's queue without changing anything else.
@@ -167,7 +169,7 @@ class LoadGenerator(Component):
         verbs = CHANGES_PATHS.get(role, ())
         if verbs is None or verb in verbs:
             self.catch_up()
-            self.router.forget_paths()
+            self.router.forget_paths(node if role in CHANGES_OWN_NODE else "")
         elif verb in USES_QUEUES:
             if role in ("kubelet", "runtime"):
                 self.catch_up()

@@ -63,6 +63,20 @@ class NetworkPath(NamedTuple):
                 kernel.get_tables(self.address).count(matches, size, count)
 
 
+class Branch(NamedTuple):
+    """One way that a packet can take through the rules of one machine."""
+
+    probability: float
+    after: Packet
+    verdict: str
+    in_turn: bool
+    matches: tuple[RuleMatch, ...]
+
+
+# By node, and then by the packet and whether it starts there.
+type Branches = dict[str, dict[tuple[Packet, bool], tuple[Branch, ...]]]
+
+
 class _ScriptedRandom(Rng):
     """Answers a walk's random choices from a list, and records the alternatives."""
 
@@ -120,6 +134,17 @@ def _traverse_rules(
     return packets.traverse_rules(scratch, packet, matches, local=local)
 
 
+def _iter_branches(kernel: Kernel, packet: Packet, local: bool) -> Iterator[Branch]:
+    """Repeat the walk of a packet until it has taken each random choice."""
+    untried: list[tuple[int, ...]] = [()]
+    while untried:
+        script = _ScriptedRandom(untried.pop())
+        matches: list[RuleMatch] = []
+        after, verdict = _traverse_rules(kernel, packet, script, local, matches)
+        untried += script.untried
+        yield Branch(script.probability, after, verdict, script.in_turn, tuple(matches))
+
+
 def is_running(world: World, node: str) -> bool:
     """Return whether a machine exists and is powered on."""
     kernel = world.components.get(f"kernel/{node}")
@@ -146,9 +171,11 @@ def round_trip_seconds(world: World, nodes: tuple[str, ...]) -> float:
 class PathFinder:
     """Finds the paths of connections in the current state of a world."""
 
-    def __init__(self, world: World, chance: Rng) -> None:
+    def __init__(self, world: World, chance: Rng, branches: Branches) -> None:
         self.world = world
         self.chance = chance
+        # The walks so far. The caller removes those of a node whose rules or pods may change.
+        self.branches = branches
         # Hollow nodes that a path leads to. They have no kernel yet, so those paths are left out.
         self.hollow: dict[str, None] = {}
 
@@ -175,23 +202,25 @@ class PathFinder:
         node, local = path.nodes[-1], len(path.nodes) == 1
         kernel: Kernel = self.world.components[f"kernel/{node}"]
         kernel.ensure_rules()
+        known = self.branches.setdefault(node, {})
+        branches = known.get((packet, local), ())
         # A Service with session affinity remembers this first, truly random choice, so that the
         # scripted walks then find only one branch. No Service has the address of a pod.
         if packet.destination not in kernel.pods:
-            _traverse_rules(kernel, packet, self.chance, local, [])
-        untried: list[tuple[int, ...]] = [()]
-        while untried:
-            script = _ScriptedRandom(untried.pop())
-            matches: list[RuleMatch] = []
-            after, verdict = _traverse_rules(kernel, packet, script, local, matches)
-            untried += script.untried
+            chosen = _traverse_rules(kernel, packet, self.chance, local, [])[0].destination
+            if all(one.after.destination != chosen for one in branches):
+                # An affinity can also expire while the rules stay the same.
+                branches = ()
+        if not branches:
+            branches = known[packet, local] = tuple(_iter_branches(kernel, packet, local))
+        for probability, after, verdict, in_turn, matches in branches:
             branch = path._replace(
-                probability=path.probability * script.probability,
+                probability=path.probability * probability,
                 address=after.destination,
                 port=after.destination_port,
                 hops=after.hops,
-                in_turn=path.in_turn or script.in_turn,
-                matches=(*path.matches, tuple(matches)),
+                in_turn=path.in_turn or in_turn,
+                matches=(*path.matches, matches),
             )
             if verdict != "ACCEPT":
                 yield _explain_blocked_path(branch, verdict)

@@ -20,6 +20,7 @@ from urllib.parse import urlsplit
 from kubelab.addons.ingress import proxy as ingress
 from kubelab.addons.ingress import routes as ingress_routes
 from kubelab.addons.load.paths import (
+    Branches,
     NetworkPath,
     PathFinder,
     find_obstacle,
@@ -256,6 +257,7 @@ class Router:
         # By node, source address, destination address, port and protocol.
         self.paths: dict[tuple[str, str, str, int, str], tuple[NetworkPath, ...]] = {}
         self.paths_expire_ns = 0
+        self.branches: Branches = {}
         # By the client's address and the name.
         self.lookups: dict[tuple[str, str], CachedLookup] = {}
         # The latest successful lookup of each name by any client, by first search domain and name.
@@ -284,9 +286,16 @@ class Router:
             del self.responses[pod]
             self.forget_routes()
 
-    def forget_paths(self) -> None:
-        """Discard the paths too, because rules, addresses or links may be about to change."""
+    def forget_paths(self, node: str = "") -> None:
+        """Discard the paths too, because rules, addresses or links may be about to change.
+
+        If that can happen on only one node, the parts of the paths on the others remain.
+        """
         self.routes, self.targets, self.paths = {}, {}, {}
+        if node:
+            self.branches.pop(node, None)
+        else:
+            self.branches = {}
 
     def expire(self) -> None:
         """Discard everything that has been cached for too long."""
@@ -426,7 +435,7 @@ class Router:
     def _find_surviving_dns_pod(self, client: Client) -> str:
         """Return the IP address of a DNS pod that a client reaches, if it cannot reach another."""
         # This check must not use up the load's random numbers, which decide its results.
-        finder = PathFinder(self.generator.world, Rng(0, DIRECT_LOOKUP))
+        finder = PathFinder(self.generator.world, Rng(0, DIRECT_LOOKUP), self.branches)
         paths: list[NetworkPath] = []
         for server in client.resolv_conf.get("nameservers", ()):
             key = (client.node, client.address, server, 53, "UDP")
@@ -609,7 +618,7 @@ class Router:
         if key in self.paths:
             return self.paths[key]
         generator = self.generator
-        finder = PathFinder(generator.world, generator.chance)
+        finder = PathFinder(generator.world, generator.chance, self.branches)
         paths = tuple(finder.find(*key))
         for node in finder.hollow:
             generator.make_node(node)

@@ -9,7 +9,7 @@ from kubelab.addons.ingress import nginx
 from kubelab.addons.load.routing import NotReady, Router
 from tests.addons.ingress.scene import CERTIFICATES
 from tests.addons.load.apps import deploy, pods
-from tests.addons.load.test_routing import DENY_ALL
+from tests.addons.load.test_routing import DENY_ALL, set_mode
 from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
@@ -41,10 +41,13 @@ COMMANDS = (
     "kubectl annotate ingress door nginx.ingress.kubernetes.io/rewrite-target=/missing",
     "kubectl delete secret door; " + SECRET.format("other"),
     "kubectl delete networkpolicy --all",
+    """kubectl patch service static -p '{"spec": {"sessionAffinity": "ClientIP"}}'""",
 )
 CHANGES = (
     *(lambda c, line=line: c.terminal(line, pause=0) for line in COMMANDS),
     lambda c: c.apply(DENY_ALL),
+    lambda c: set_mode(c, "nftables"),
+    lambda c: set_mode(c, "ipvs"),
     lambda c: [c.faults.kill_container(pod, "app") for pod in pods(c)[:1]],
     lambda c: c.faults.set_latency("kernel/node-1", "kernel/node-2", 0.05),
     lambda c: c.faults.partition(["node-2"]),

@@ -98,6 +98,8 @@ TOUCHES_SOME = {
     "kubelab/learn/decks/recorder.py": {"IPython"},
     "kubelab/cli/jupyter_config/startup.py": {"IPython"},
     "kubelab/learn/saved_work/binder.py": {"IPython"},
+    # Asks a shell for the help of the magics.
+    "generators/reference_pages.py": {"IPython"},
     # Names the states of saved work, which no simulation reads.
     "kubelab/learn/packs/results/ancestry.py": {"secrets"},
     # Waits for file locks.
@@ -145,7 +147,7 @@ THIRD_PARTY = {
     "mistune": "kubelab/learn/decks/markup.py",
     "nbclient": "kubelab/learn/decks/execution.py",
     "nbformat": "kubelab/learn/decks/execution.py",
-    "IPython": "kubelab/",
+    "IPython": ("kubelab/", "generators/reference_pages.py"),
     "js": ("kubelab/api/links.py",),
 }
 INSIDE_FUNCTIONS = {"matplotlib", "networkx", "numpy", "PIL", "resvg_py"}

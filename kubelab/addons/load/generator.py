@@ -100,7 +100,7 @@ CHANGES_OWN_NODE = ("kube-network-policies", "kube-proxy", "runtime")
 # The roles whose events can change what happens at the end of a path.
 CHANGES_TARGETS = ("runtime", "ingress-nginx", "traefik", "nginx-gateway-proxy")
 # The verbs that use a container's queue without changing anything else.
-USES_QUEUES = ("probe", "received", "dequeued", "leak")
+USES_QUEUES = ("probe", "received", "leak")
 
 
 def install_generator(world: World) -> str:

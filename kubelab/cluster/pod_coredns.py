@@ -129,6 +129,8 @@ class DnsStartup:
             user=process.account(),
         )
         server.is_addon = self.is_addon
+        if any(process.image.tag == series.coredns for series in SERIES):
+            server.version = process.image.tag.removeprefix("v")
         return server
 
     def _record(self, differences: list[Difference]) -> None:

@@ -21,7 +21,7 @@ from kubelab.cluster.saving.schema import (
 )
 from kubelab.control_plane.etcd.client import EtcdClient
 from kubelab.control_plane.etcd.consensus.raftlog import ConfChange
-from kubelab.control_plane.etcd.server.maintenance import STORAGE_VERSION, Attributes
+from kubelab.control_plane.etcd.server.maintenance import Attributes
 from kubelab.control_plane.etcd.server.member import Member
 from kubelab.control_plane.etcd.status import list_members
 from kubelab.control_plane.etcd.store.snapshot import build_compacted_store
@@ -170,7 +170,7 @@ def _fill_etcd(world: World, saved: SavedEtcd) -> None:
 def _restore_publications(world: World, saved: SavedEtcd) -> None:
     for member in list_members(world):
         member.published = {name: None for name in member.ids if name not in saved.unpublished}
-        member.cluster_version = STORAGE_VERSION if member.published else ""
+        member.cluster_version = member.storage_version if member.published else ""
 
 
 def _add_machine(

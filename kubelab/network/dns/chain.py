@@ -148,6 +148,7 @@ class Server(Protocol):
     """What plugins use of the CoreDNS process."""
 
     address: str
+    version: str
     pending: dict[int, tuple[PendingQuery, str]]
     # When the Corefile was put in force.
     loaded_ns: int

@@ -17,6 +17,7 @@ from typing import Any
 
 from kubelab.api.client.client import Client
 from kubelab.api.objects import EMPTY, Obj, key_of, name_of
+from kubelab.api.release import COREDNS
 from kubelab.network.addresses import join_host_port
 from kubelab.network.dns import config as configuration
 from kubelab.network.dns import names, narration, records, wire
@@ -74,6 +75,7 @@ class CoreDNS(Client):
 
     # Whether it is the cluster's own DNS server.
     is_addon = False
+    version = COREDNS.removeprefix("v")
 
     def __init__(
         self,
@@ -263,7 +265,7 @@ class CoreDNS(Client):
         lines = [f"{zone}:{port}" for port, zones in config.routes.ports.items() for zone in zones]
         if config.reload_seconds:
             lines.append(format_checksum(config.text))
-        for line in (*config.warnings, *lines, f"CoreDNS-{prometheus.VERSION}", BUILD):
+        for line in (*config.warnings, *lines, f"CoreDNS-{self.version}", BUILD):
             self.log(line)
 
     def on_change(self, old: Obj | None, new: Obj | None) -> None:

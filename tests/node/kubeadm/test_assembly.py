@@ -299,3 +299,22 @@ def test_the_controller_manager_creates_the_accounts_of_its_controllers():
         "kube-system/kube-network-policies",
         "kube-system/metrics-server",
     }
+
+
+def test_the_next_kubeadm_has_its_own_images_and_defaults():
+    c = Cluster(0, control_plane="manual")
+    old = "{apiVersion: kubeadm.k8s.io/v1beta3, kind: ClusterConfiguration}"
+    run(c, f"echo '{old}' > old.yaml")
+    assert "pause:3.10.2" in run(c, "kubeadm config images list --config old.yaml")
+    run(c, "sed -i s/v1.36/v1.37/ /etc/apt/sources.list.d/kubernetes.list; apt-get update")
+    run(c, "apt-get install -y --allow-change-held-packages kubeadm kubelet")
+    assert 'old API spec: "kubeadm.k8s.io/v1beta3"' in fail(c, "kubeadm init --config old.yaml")
+    init(c)
+    run(c, "kubectl apply -f pod-network.yaml")
+    assert c.settle()
+    images = run(c, "kubectl get pods -A -o jsonpath={..image}")
+    assert "etcd:3.7.0-0" in images and "coredns:v1.14.6" in images
+    assert 'mode: "iptables"' in run(c, "kubectl get configmap -n kube-system kube-proxy -o yaml")
+    log = run(c, "kubectl logs -n kube-system deployment/coredns")
+    assert "CoreDNS-1.14.6" in log and "kubelab" not in log
+    assert all(map(is_ready, c.list("Pod", namespace="kube-system")))

@@ -70,6 +70,8 @@ def test_output_matches_kubeadm(said, command):
         # Only one of the recorded tokens was created the same way as the one in this test.
         real = [real[0], real[3]]
         ours, real = ([re.sub(" +", " ", line) for line in lines] for lines in (ours, real))
+    if command in ("upgrade plan", "upgrade apply"):
+        assert ours.pop().startswith("kubelab does not simulate the upgrade of etcd")
     if command == "certs renew all":
         real = [line for line in real if "Falling back" not in line]
     if command == "upgrade plan":

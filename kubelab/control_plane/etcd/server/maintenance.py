@@ -49,8 +49,6 @@ from kubelab.control_plane.etcd.store.mvcc import Store
 from kubelab.control_plane.etcd.store.sizes import compute_size_bound
 from kubelab.sim.kernel import SECOND
 
-VERSION = ETCD
-STORAGE_VERSION = f"{ETCD.rpartition('.')[0]}.0"
 QUOTA_BYTES = 2 * 1024**3
 
 # The space that a write may need beyond its payload, and an allowance for an API object.
@@ -83,7 +81,7 @@ class ReplicatedState(NamedTuple):
 class MaintenanceMixin(Peer):
     """The part of a member that implements the Cluster and Maintenance services."""
 
-    version = VERSION
+    version = ETCD
     advertised: Attributes | None = None
     # Whether a new member could build this member's state by replaying the log from its start.
     is_log_replayable = True
@@ -131,7 +129,7 @@ class MaintenanceMixin(Peer):
             self._list_status_errors(),
             used,
             self.name in raft.learners,
-            STORAGE_VERSION,
+            self.storage_version,
             self.quota_bytes,
             self.state,
             raft.commit,
@@ -152,7 +150,7 @@ class MaintenanceMixin(Peer):
     def snapshot(self, client: str, call_id: int, request: records.SnapshotRequest) -> None:
         """Respond with a snapshot of the entire store."""
         blob = snapshot.dump(self.store)
-        response = records.SnapshotResponse(self.store.build_header(), 0, blob, VERSION)
+        response = records.SnapshotResponse(self.store.build_header(), 0, blob, self.version)
         self.answer(client, call_id, request, response)
 
     def hash_kv(self, client: str, call_id: int, request: admin.HashKVRequest) -> None:
@@ -425,6 +423,11 @@ class MaintenanceMixin(Peer):
             self.published[name] = None
             if not isinstance(published, str):
                 self.attributes[name] = published
+
+    @property
+    def storage_version(self) -> str:
+        """The member's minor version, which is also the cluster's version that it proposes."""
+        return f"{self.version.rpartition('.')[0]}.0"
 
     def advertise(self, flags: Mapping[str, str], image_tag: str) -> None:
         """Take the names, URLs and quota from etcd's flags, before the member starts."""

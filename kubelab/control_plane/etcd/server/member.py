@@ -27,7 +27,6 @@ from kubelab.control_plane.etcd.server import explain, validation
 from kubelab.control_plane.etcd.server.entries import Entry, validate_entry
 from kubelab.control_plane.etcd.server.maintenance import (
     QUOTA_BYTES,
-    STORAGE_VERSION,
     ReplicatedState,
 )
 from kubelab.control_plane.etcd.server.pending_calls import PendingRead
@@ -324,7 +323,7 @@ class Member(WatchServer):
             self.apply_publication(request)
             if self.is_leader and not self.cluster_version:
                 if len(self.published) == len(self.ids):
-                    self.propose(Entry("cluster_version", STORAGE_VERSION, "", 0))
+                    self.propose(Entry("cluster_version", self.storage_version, "", 0))
         else:
             assert method == "cluster_version", method
             self.cluster_version = request

@@ -8,16 +8,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from kubelab.api.release import COREDNS
 from kubelab.network.dns.chain import Action, Chain, Next, Plugin, Server
 from kubelab.network.dns.controller import Controller
 from kubelab.network.dns.names import PluginReply, match_zone
 from kubelab.network.dns.plugins.cache import count_entries
 from kubelab.network.dns.wire import Query
 from kubelab.sim.records.metrics import Family, Sample, counter, gauge
-
-VERSION = COREDNS.removeprefix("v")
-BUILD_INFO = gauge("coredns_build_info", "The version of CoreDNS.", [({"version": VERSION}, 1)])
 
 
 @dataclass(frozen=True)
@@ -56,7 +52,7 @@ def collect_metrics(server: Server) -> list[Family]:
     results = {name: server.counts.get(("cache", name), 0) for name in (*sizes, "miss")}
     typed = {name: {"server": cache["server"], "type": name, **cache} for name in sizes}
     return [
-        BUILD_INFO,
+        gauge("coredns_build_info", "The version of CoreDNS.", [({"version": server.version}, 1)]),
         counter("coredns_dns_requests_total", "Queries.", requests),
         counter("coredns_dns_responses_total", "Responses, by rcode.", responses),
         gauge(

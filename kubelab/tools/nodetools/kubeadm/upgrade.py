@@ -19,7 +19,7 @@ from kubelab.tools.nodetools import api_client
 from kubelab.tools.nodetools.kubeadm import certs, common, static_pods
 from kubelab.tools.nodetools.kubeadm.common import build_exit_error
 from kubelab.tools.nodetools.kubeadm.static_pods import back_up_and_replace
-from kubelab.tools.nodetools.kubeadm.upgrade_plan import FLAGS, create_client
+from kubelab.tools.nodetools.kubeadm.upgrade_plan import FLAGS, create_client, note_kept_versions
 from kubelab.tools.nodetools.kubeadm.versions import Release, get_installed_release, parse_release
 from kubelab.tools.nodetools.requests import ProgramExit, ProgramRun
 
@@ -101,6 +101,7 @@ def apply(run: ProgramRun, args: list[str]) -> int:
         f'"{wanted}".\n\n[upgrade] Now please proceed with upgrading the rest of the nodes by '
         "following the right order.\n"
     )
+    note_kept_versions(run, current, wanted)
     return 0
 
 

@@ -10,7 +10,7 @@ from typing import Any
 
 from kubelab.api.command_line import Options
 from kubelab.api.objects import get, name_of
-from kubelab.api.release import PREVIOUS
+from kubelab.api.release import CURRENT, PREVIOUS, get_series
 from kubelab.node.kubeadm import manifests
 from kubelab.node.kubeadm.manifests import KUBERNETES_DIR
 from kubelab.tools.kubectl.printers import tabwriter
@@ -99,7 +99,19 @@ def plan(run: ProgramRun, args: list[str]) -> int:
         )
         output += MANUAL
     run.script.write(output)
+    if upgrades:
+        note_kept_versions(run, current, upgrades[-1][1])
     return 0
+
+
+def note_kept_versions(run: ProgramRun, current: Release, target: Release) -> None:
+    """Name the changes that the real kubeadm would also make in an upgrade to a new series."""
+    series = get_series(str(target))
+    if series != get_series(str(current)):
+        run.script.error(
+            f"kubelab does not simulate the upgrade of etcd to {series.etcd}, of CoreDNS to "
+            f"{series.coredns}, or of kube-proxy's ConfigMap."
+        )
 
 
 def create_client(run: ProgramRun, given: Options) -> api_client.Server:
@@ -129,14 +141,16 @@ def _format_plan(
             if get(pod, "metadata", "labels", "component") == program:
                 image = pod["spec"]["containers"][0]["image"]
                 rows.append((program, pod["spec"]["nodeName"], _get_image_tag(image), str(target)))
-    dns, etcd_version = PREVIOUS.coredns, PREVIOUS.etcd
-    rows.append(("kube-proxy", "", str(current)[1:], str(target)))
-    rows.append(("CoreDNS", "", dns, dns))
-    rows += [
-        ("etcd", pod["spec"]["nodeName"], etcd_version, etcd_version)
+    members = {
+        pod["spec"]["nodeName"]: _get_image_tag(pod["spec"]["containers"][0]["image"])
         for pod in pods
         if get(pod, "metadata", "labels", "component") == "etcd"
-    ]
+    }
+    # An upgrade keeps both etcd and CoreDNS, so they are from the same release.
+    dns = (CURRENT if CURRENT.etcd in members.values() else PREVIOUS).coredns
+    rows.append(("kube-proxy", "", str(current)[1:], str(target)))
+    rows.append(("CoreDNS", "", dns, dns))
+    rows += [("etcd", node, version, version) for node, version in members.items()]
     note = ""
     if own < target:
         note = "Note: Before you can perform this upgrade, you have to update kubeadm to "

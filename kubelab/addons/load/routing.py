@@ -200,6 +200,8 @@ class CachedTarget(NamedTuple):
     destination: Destination
     target: RouteTarget
     expires_ns: float
+    # The annotated cost of a request, which the kubelet changes without an event of the runtime.
+    per_request: float | None
 
 
 def parse_destination(
@@ -640,7 +642,10 @@ class Router:
         cached = known and known.get((destination.key, path.address, path.port))
         if cached and cached.expires_ns > self.generator.now:
             if cached.target.path == path and cached.destination == destination:
-                return cached.target
+                runtime = self.generator.world.components[f"runtime/{path.nodes[-1]}"]
+                container = runtime.containers.get(cached.target.container)
+                if container and container.config.cpu.per_request == cached.per_request:
+                    return cached.target
         return self._build_target(path, destination)
 
     def _build_target(self, path: NetworkPath, destination: Destination) -> RouteTarget:
@@ -757,7 +762,7 @@ class Router:
         )
         known = self.targets.setdefault(target.node, {})
         key = (destination.key, target.path.address, port)
-        known[key] = CachedTarget(destination, target, expires_ns)
+        known[key] = CachedTarget(destination, target, expires_ns, container.config.cpu.per_request)
         return target
 
     def _profile_program(

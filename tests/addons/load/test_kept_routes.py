@@ -41,6 +41,7 @@ COMMANDS = (
     "kubectl annotate ingress door nginx.ingress.kubernetes.io/rewrite-target=/missing",
     "kubectl delete secret door; " + SECRET.format("other"),
     "kubectl delete networkpolicy --all",
+    "kubectl annotate pod --all kubelab.io/cpu-per-request=20ms --overwrite",
     """kubectl patch service static -p '{"spec": {"sessionAffinity": "ClientIP"}}'""",
 )
 CHANGES = (
@@ -127,3 +128,10 @@ def test_a_kept_route_equals_a_new_one_after_generated_changes(loaded, seed, mon
             c.run(seconds)
             assert list_routes(c, afresh=False) == list_routes(c, afresh=True)
     assert reused
+
+
+def test_an_annotated_cost_applies_to_a_running_load_within_a_second(loaded):
+    c = loaded.fork()
+    c.kubectl("annotate pod -l app=static kubelab.io/cpu-per-request=20ms")
+    c.run(2)
+    assert c.load.stats("static", last=1).p50 == pytest.approx(0.02, rel=0.1)

@@ -120,7 +120,7 @@ def _run_seed(report: SelfTestResult, pack: Pack, name: str, seed: int, is_verbo
         report.problems.append(f"seed {seed}: every check passes before the task is solved")
     _try_solution(report, sitting)
     _try_alternatives(report, stage)
-    for cheat in item.cheats:
+    for number, cheat in enumerate(item.cheats, 1):
         runner = _fork_for_script(stage)
         runner.run(cheat, strict=False)
         caught = _find_failing_check(report, stage, runner)
@@ -128,7 +128,7 @@ def _run_seed(report: SelfTestResult, pack: Pack, name: str, seed: int, is_verbo
             shown = truncate_value(cheat.text.strip(), 200)
             report.problems.append(f"seed {seed}: a cheat passes every check:\n  {shown}")
         elif is_verbose:
-            report.remarks.append(f"seed {seed}: a cheat is caught by: {caught.that}")
+            report.remarks.append(f"seed {seed}: cheat {number} is caught by: {caught.that}")
 
 
 def _describe_options(stage: Stage) -> Iterator[str]:

@@ -118,6 +118,19 @@ def test_an_update_keeps_only_the_gates_that_the_old_object_uses():
     assert thaw(disabled_fields.drop_disabled_fields(kind, new, freeze(old))) == old
 
 
+@pytest.mark.parametrize(("extra", "is_kept"), [({}, True), ({"namespace": "other"}, False)])
+def test_a_claim_loses_a_data_source_in_another_namespace(extra, is_kept):
+    spec = {
+        "accessModes": ["ReadWriteOnce"],
+        "resources": {"requests": {"storage": "1Gi"}},
+        "dataSourceRef": {"kind": "PersistentVolumeClaim", "name": "original", **extra},
+    }
+    c, kind = Cluster(1), "PersistentVolumeClaim"
+    for _ in ("create", "update"):
+        c.apply({"apiVersion": "v1", "kind": kind, "metadata": {"name": "copy"}, "spec": spec})
+        assert ("dataSourceRef" in c.get(kind, "copy")["spec"]) == is_kept
+
+
 def test_a_saved_template_with_a_gated_field_still_rolls_out(tmp_path, monkeypatch):
     deployment = build_deployment(gated=False)
     spec = deployment["spec"]["template"]["spec"]

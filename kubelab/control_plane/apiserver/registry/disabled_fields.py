@@ -13,7 +13,7 @@ from functools import cache
 from typing import Any
 
 from kubelab.api.kinds import CustomKind, Kind
-from kubelab.api.objects import EMPTY, Arr, Obj
+from kubelab.api.objects import EMPTY, Arr, Obj, get, without
 from kubelab.api.release import GATED_FIELDS
 from kubelab.api.schema import openapi
 
@@ -22,10 +22,15 @@ type Routes = dict[str, Routes | str]
 # Stands for every item of a list, or every value of a map.
 EACH = "*"
 GATES = {f"io.k8s.api.{field}": gate for gate, fields in GATED_FIELDS.items() for field in fields}
+DATA_SOURCE = ("spec", "dataSourceRef")
 
 
 def drop_disabled_fields(kind: Kind, obj: Obj, old: Obj = EMPTY) -> Obj:
     """Return an object without its gated fields, except for the gates that `old` already uses."""
+    is_claim = kind.built_in_name == "PersistentVolumeClaim"
+    if is_claim and get(obj, *DATA_SOURCE, "namespace") and not get(old, *DATA_SOURCE):
+        # Without the gate CrossNamespaceVolumeDataSource, a claim loses the whole reference.
+        obj = without(obj, DATA_SOURCE)
     routes = {} if isinstance(kind, CustomKind) else _get_routes(kind)
     # Most updates share their spec with the old object.
     changed = {name: route for name, route in routes.items() if obj.get(name) is not old.get(name)}

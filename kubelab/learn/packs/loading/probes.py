@@ -187,7 +187,8 @@ def _parse_access(fields: Fields) -> CheckSpec:
             if not 2 <= len(entry.split()) <= 3:
                 message = (
                     f"each entry of `{name}` must be verbs, resources and an optional namespace, "
-                    f"such as `get,list pods shop`, got `{entry}`"
+                    f"such as `get,list pods shop`, got `{entry}`. "
+                    "Inside square brackets, put quotes around each entry"
                 )
                 raise fields.build_error(name, message)
             if sum(1 + part.count(",") for part in entry.split()) > MAX_ACCESS_WORDS:

@@ -30,6 +30,7 @@ PREFERENCES = {
     "InterPodAffinity": "applies the preferences for being near or far from other pods",
     "PodTopologySpread": "prefers a node or zone with fewer of the same pods",
     "TaintToleration": "avoids the nodes with a PreferNoSchedule taint",
+    "VolumeBinding": "prefers a node where the pod's claims leave the most storage free",
 }
 MAX_TITLED_FAULTS = MAX_ADMISSIONS = 2
 # Longer clauses would take the headline to a third line.

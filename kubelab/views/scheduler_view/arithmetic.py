@@ -28,6 +28,7 @@ RAW_MEANINGS = {
     "InterPodAffinity": "affinity weights minus anti-affinity weights",
     "PodTopologySpread": "penalty for peers in the same node or zone",
     "ImageLocality": "points for images already on the node",
+    "VolumeBinding": "points for the storage that the claims leave free",
 }
 
 

@@ -53,6 +53,7 @@ PLUGINS = {
     "InterPodAffinity": ("neighbors", "violet"),
     "TaintToleration": ("taints", "brown"),
     "ImageLocality": ("image", "steel"),
+    "VolumeBinding": ("storage", "forest"),
 }
 
 

@@ -95,6 +95,7 @@ def test_host_port_conflict_is_resolvable_by_preemption() -> None:
     found = decide(made, wanting)
     assert found.message == (
         "0/1 nodes are available: 1 node(s) didn't have free ports for the requested pod ports."
+        " preemption: found a potential placement for pod on node a, preempting 1 victims"
     )
     assert found.to_dict()["victims"] == ["default/w"]
 
@@ -110,7 +111,10 @@ def test_preemptor_is_nominated_and_bound_after_its_victim_exits() -> None:
     made.settle()
     found = decide(made, pod("p", requests={"cpu": "1"}, priorityClassName="high")).to_dict()
     assert (found["nominatedNode"], found["victims"]) == ("b", ["default/v2"])
-    assert found["message"] == "0/3 nodes are available: 3 Insufficient cpu."
+    assert found["message"] == (
+        "0/3 nodes are available: 3 Insufficient cpu."
+        " preemption: found a potential placement for pod on node b, preempting 1 victims"
+    )
     assert made.get("Pod", "p")["status"]["nominatedNodeName"] == "b"
     uid = made.get("Pod", "p")["metadata"]["uid"]
     made.settle()

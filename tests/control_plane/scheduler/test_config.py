@@ -36,8 +36,8 @@ def test_empty_configuration_has_the_default_profile() -> None:
 def test_default_plugins_have_upstream_order_and_weights() -> None:
     found = get_default_points()
     assert [name for name, _ in found["filter"]] == [
-        "NodeUnschedulable",
         "NodeName",
+        "NodeUnschedulable",
         "TaintToleration",
         "NodeAffinity",
         "NodePorts",

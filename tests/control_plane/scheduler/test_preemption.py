@@ -33,7 +33,10 @@ class TestPreemption:
         decision = self.run(node("a", "2"), pod("u", "a", {"cpu": "2"}))
         assert decision.victims == ("default/u",)
         assert decision.nominated_node == "a"
-        assert decision.message == "0/1 nodes are available: 1 Insufficient cpu."
+        assert decision.message == (
+            "0/1 nodes are available: 1 Insufficient cpu."
+            " preemption: found a potential placement for pod on node a, preempting 1 victims"
+        )
         victim = self.scene.get("default/u")
         (mark,) = [c for c in victim["status"]["conditions"] if c["type"] == "DisruptionTarget"]
         assert mark["reason"] == "PreemptionByScheduler"

@@ -38,7 +38,10 @@ def test_scoring_is_skipped_with_one_feasible_node() -> None:
     assert decision is not None
     record = decision.to_dict()
     assert (record["scores"], record["totals"], record["node"]) == ({}, {}, "a")
-    assert record["filters"]["b"] == {"NodeUnschedulable": ["node(s) were unschedulable"]}
+    assert record["filters"]["b"] == {
+        "NodeName": [],
+        "NodeUnschedulable": ["node(s) were unschedulable"],
+    }
 
 
 def test_decision_records_raw_normalized_and_weighted_scores() -> None:

@@ -222,3 +222,28 @@ def test_closest_miss_names_the_fix_for_volume_filters() -> None:
     assert misses(Scene(node("a"), alone, volume("pv"), other, waiting)) == {
         "a": "no other pod that uses the claim default/data"
     }
+
+
+def test_the_node_whose_volume_leaves_the_most_room_scores_highest() -> None:
+    volumes = [volume("small", on="a"), volume("large", on="b", size="4Gi")]
+    lab = Lab(NODES, objects=[claim("data"), DELAYED, *volumes])
+    assert lab.scores(pod("p", volumes=[uses("data")]), "VolumeBinding") == {"a": 0, "b": 75}
+    assert lab.scores(pod("q"), "VolumeBinding") is None
+
+
+def test_the_node_with_the_most_storage_to_provision_from_scores_highest() -> None:
+    storage, name = {"apiVersion": "storage.k8s.io/v1"}, "disks.example.com"
+    driver = {"kind": "CSIDriver", "metadata": {"name": name}, "spec": {"storageCapacity": True}}
+    pools = [
+        {
+            "kind": "CSIStorageCapacity",
+            "metadata": {"name": host, "namespace": "default"},
+            "storageClassName": "fast",
+            "nodeTopology": {"matchLabels": {"kubernetes.io/hostname": host}},
+            "capacity": size,
+        }
+        for host, size in (("a", "10Gi"), ("b", "2Gi"))
+    ]
+    objects = [freeze({**storage, **one}) for one in (driver, *pools)]
+    lab = Lab(NODES, objects=[claim("data"), with_(DELAYED, ("provisioner",), name), *objects])
+    assert lab.scores(pod("p", volumes=[uses("data")]), "VolumeBinding") == {"a": 90, "b": 50}

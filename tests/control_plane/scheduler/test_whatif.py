@@ -101,5 +101,6 @@ def test_what_if_reports_preemption_victims() -> None:
     assert (after.node, after.nominated_node, after.victims) == (None, "a", ("default/u",))
     assert after.message == (
         "0/2 nodes are available: 1 Insufficient cpu, 1 node(s) were unschedulable."
+        " preemption: found a potential placement for pod on node a, preempting 1 victims"
     )
     assert made.get("Pod", "u")["status"]["phase"] == "Running"

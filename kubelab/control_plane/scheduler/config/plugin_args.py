@@ -5,6 +5,7 @@ Upstream: pkg/scheduler/apis/config/validation/validation_pluginargs.go.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from difflib import get_close_matches
 
 from kubelab.api.objects import EMPTY, Obj, get
@@ -44,6 +45,8 @@ def validate_plugin_args(plugin: str, args: Obj, where: str) -> None:
     elif plugin == "DefaultPreemption":
         _validate_range(args, "minCandidateNodesPercentage", 0, 100, where)
         _validate_range(args, "minCandidateNodesAbsolute", 0, None, where)
+    elif plugin == "VolumeBinding":
+        _validate_shape(args.get("shape") or (), f"{where}.shape")
     elif plugin == "PodTopologySpread":
         _validate_topology_spread_args(args, where)
 
@@ -76,6 +79,10 @@ def _validate_scoring_strategy(strategy: Obj, where: str) -> None:
     path = f"{where}.requestedToCapacityRatio.shape"
     if not shape:
         raise ValueError(f"{path}: Required value: at least one point must be specified")
+    _validate_shape(shape, path)
+
+
+def _validate_shape(shape: Sequence[Obj], path: str) -> None:
     before = -1
     for index, point in enumerate(shape):
         utilization, score = point.get("utilization", 0), point.get("score", 0)

@@ -50,8 +50,8 @@ DEFAULT_NAME = "default-scheduler"
 DEFAULT_PLUGINS: tuple[tuple[type[Plugin], int], ...] = (
     (SchedulingGates, 0),
     (PrioritySort, 0),
-    (NodeUnschedulable, 0),
     (NodeName, 0),
+    (NodeUnschedulable, 0),
     (TaintToleration, 3),
     (NodeAffinity, 2),
     (NodePorts, 0),

@@ -16,6 +16,7 @@ from kubelab.control_plane.scheduler.decision import format_fit_error
 from kubelab.control_plane.scheduler.filtering import compile_filters
 from kubelab.control_plane.scheduler.framework.interface import (
     ERROR,
+    SUCCESS,
     UNRESOLVABLE,
     UNSCHEDULABLE,
     CycleState,
@@ -95,7 +96,12 @@ class DefaultPreemption(Plugin):
                 "", status=unschedulable(f"preemption: {text}"), considered=considered
             )
         chosen = pick_one_node_for_preemption(cycle, candidates)
-        return Nomination(chosen.node, chosen.victims, considered=considered)
+        text = (
+            f"preemption: found a potential placement for pod on node {chosen.node}, "
+            f"preempting {len(chosen.victims)} victims"
+        )
+        status = Status(SUCCESS, (text,))
+        return Nomination(chosen.node, chosen.victims, status, considered=considered)
 
     def _find_ineligibility(
         self, cycle: CycleState, outcome: ScheduleResult, statuses: dict[str, Status]

@@ -3,7 +3,8 @@
 The volume of a bound claim must be accessible from the node. A WaitForFirstConsumer claim takes the
 smallest suitable volume on the node, or has one provisioned there. That choice is written once the
 node is selected, and the pod is bound only after its claims are. An unbound claim with immediate
-binding keeps the pod pending.
+binding keeps the pod pending. The score prefers the node where the waiting claims would leave the
+most storage free, in its volumes or in its CSIStorageCapacity.
 
 Upstream: pkg/scheduler/framework/plugins/volumebinding.
 """
@@ -18,6 +19,7 @@ from kubelab.api.helpers.volumes import (
     CLASS,
     NO_PROVISIONER,
     SELECTED_NODE,
+    get_capacity_bytes,
     get_requested_bytes,
     get_storage_class_name,
     is_topology_allowed,
@@ -42,6 +44,10 @@ from kubelab.control_plane.scheduler.framework.selectors import (
     parse_label_selector,
     selector_matches,
 )
+from kubelab.control_plane.scheduler.plugins.noderesourcesfit import (
+    compute_weighted_mean,
+    interpolate,
+)
 from kubelab.control_plane.scheduler.plugins.volume_helpers import (
     PV,
     PVC,
@@ -65,6 +71,8 @@ REASON_MISSING = "node(s) unavailable due to one or more pvc(s) bound to non-exi
 SUBSCRIBED_KINDS = tuple(kind for kind in cluster_events.VOLUME_KINDS if kind != "VolumeAttachment")
 # The annotation that lists the in-tree plugins that a node has migrated to CSI.
 MIGRATED = "storage.alpha.kubernetes.io/migrated-plugins"
+# The score for each percentage of the storage that the claims would use.
+DEFAULT_SHAPE = ({"utilization": 0, "score": 10}, {"utilization": 100, "score": 0})
 
 
 class PodVolumeClaims(NamedTuple):
@@ -107,6 +115,13 @@ class VolumeBinding(Plugin):
         *((kind, cluster_events.ADD) for kind in SUBSCRIBED_KINDS if kind != "CSIDriver"),
         *((kind, cluster_events.UPDATE) for kind in SUBSCRIBED_KINDS),
     )
+
+    def __init__(self, args: Obj = EMPTY) -> None:
+        super().__init__(args)
+        self.shape = tuple(
+            (point.get("utilization", 0), point.get("score", 0) * 10)
+            for point in args.get("shape") or DEFAULT_SHAPE
+        )
 
     def pre_filter(self, cycle: CycleState) -> Status | None:
         lister = cycle.handle.lister
@@ -213,10 +228,37 @@ class VolumeBinding(Plugin):
         return BindingPlan(tuple(bindings), tuple(provisions))
 
     def pre_score(self, cycle: CycleState, nodes: Sequence[NodeInfo]) -> Status | None:
-        return SKIP
+        # Upstream gives every node zero points instead, which leads to the same totals.
+        is_scored = self.name in cycle.state and any(self._sum_storage(cycle, one) for one in nodes)
+        return None if is_scored else SKIP
 
     def score(self, cycle: CycleState, node: NodeInfo) -> int:
-        return 0
+        if self.name not in cycle.state:
+            return 0
+        percentages = [
+            min(100, requested * 100 // capacity) if capacity else 100
+            for requested, capacity in self._sum_storage(cycle, node).values()
+        ]
+        return compute_weighted_mean([(interpolate(self.shape, one), 1) for one in percentages])
+
+    def _sum_storage(self, cycle: CycleState, node: NodeInfo) -> dict[str, tuple[int, int]]:
+        """Return the bytes that the waiting claims request and that a node offers, by class."""
+        plan = self.find_pod_volumes(cycle, node)
+        if isinstance(plan, BindingConflict):
+            return {}
+        storage: dict[str, tuple[int, int]] = {}
+        for volume, claim in plan.bindings:
+            name = get_storage_class_name(claim)
+            requested, capacity = storage.get(name, (0, 0))
+            requested += get_requested_bytes(claim)
+            storage[name] = requested, capacity + get_capacity_bytes(volume)
+        # As upstream, storage that has yet to be provisioned counts only if no volume matches.
+        for claim in () if plan.bindings else plan.provisions:
+            name = get_storage_class_name(claim)
+            if pool := _find_capacity(cycle.handle.lister, claim, node):
+                requested = storage.get(name, (0, 0))[0] + get_requested_bytes(claim)
+                storage[name] = requested, quantity.to_whole_units(pool.get("capacity") or "0")
+        return storage
 
     def reserve(self, cycle: CycleState, node: NodeInfo) -> Status | None:
         """Reserve the chosen volumes, so that no other pod takes them."""
@@ -317,16 +359,29 @@ def _check_volume_provisioning(lister: Lister, claim: Obj, node: NodeInfo) -> st
     provisioner = storage_class.get("provisioner") or NO_PROVISIONER
     if provisioner == NO_PROVISIONER or not is_topology_allowed(storage_class, node.labels):
         return REASON_BIND
+    if _is_capacity_tracked(lister, claim) and _find_capacity(lister, claim, node) is None:
+        return REASON_SPACE
+    return ""
+
+
+def _is_capacity_tracked(lister: Lister, claim: Obj) -> bool:
+    """Check whether the driver of a claim's class publishes its free storage."""
+    provisioner = get(lister.get(CLASS, get_storage_class_name(claim)), "provisioner", default="")
     driver = lister.get("storage.k8s.io/v1/CSIDriver", provisioner)
-    if not get(driver or EMPTY, "spec", "storageCapacity", default=False):
-        return ""
+    return bool(get(driver, "spec", "storageCapacity"))
+
+
+def _find_capacity(lister: Lister, claim: Obj, node: NodeInfo) -> Obj | None:
+    """Return the first CSIStorageCapacity that has room for a claim on a node."""
+    if not _is_capacity_tracked(lister, claim):
+        return None
     size = get_requested_bytes(claim)
     for entry in lister.list("storage.k8s.io/v1/CSIStorageCapacity"):
-        if entry.get("storageClassName") != storage_class["metadata"]["name"]:
+        if entry.get("storageClassName") != get_storage_class_name(claim):
             continue
         size_limit = get_max_volume_bytes(entry)
         if size_limit is None or size_limit < size:
             continue
         if selector_matches(parse_label_selector(entry.get("nodeTopology")), node.labels):
-            return ""
-    return REASON_SPACE
+            return entry
+    return None

@@ -1,8 +1,8 @@
 """Run the PostFilter plugins for a pod that fits on no node.
 
-The plugins run in order until one makes room. A plugin that fails or returns an unresolvable status
-also stops the sequence, and only its message is reported. Otherwise, the messages of all the
-plugins are appended to the scheduling error.
+The plugins run in order until one makes room, fails or returns an unresolvable status, and only
+that plugin's message is reported. Otherwise, the messages of all the plugins are appended to the
+scheduling error.
 
 Upstream: framework/runtime (RunPostFilterPlugins).
 """
@@ -12,7 +12,6 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from kubelab.control_plane.scheduler.framework.interface import (
-    SUCCESS,
     UNSCHEDULABLE,
     CycleState,
     PendingPatch,
@@ -50,10 +49,8 @@ def run_post_filter_plugins(cycle: CycleState, outcome: ScheduleResult) -> tuple
             if result is None:
                 return nomination, ""
         if isinstance(result, Status):
-            if result.code == SUCCESS:
-                return nomination, ""
             if result.code != UNSCHEDULABLE:
-                # An error or an unresolvable status skips the remaining plugins.
+                # A success, an error or an unresolvable status skips the remaining plugins.
                 return nomination, result.message
             reasons += result.reasons
     return nomination, ", ".join(reasons)

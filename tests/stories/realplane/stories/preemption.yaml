@@ -1,5 +1,7 @@
 about: A pod of higher priority takes the place of lower ones, but not against its own policy
 alone: true
+accept:
+  'only (real|kubelab) "Pod/high Warning FailedScheduling 0/3 nodes are available: 3 Insufficient cpu\.( preemption: found a potential placement for pod on node <node>, preempting 1 victims)?"': 1.37 reports a successful preemption (pkg/scheduler/framework/preemption/preemption.go)
 steps:
 - create:
   - {apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: {name: low.$NS}, value: 10}

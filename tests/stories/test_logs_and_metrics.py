@@ -94,11 +94,13 @@ def test_control_plane_pods_show_their_logs(kubeadm):
     assert "starts" in json.loads(logs("etcd-control-plane --tail=1"))["msg"]
     assert logs("ds/kube-proxy") == logs("ds/kube-proxy")
     assert "Using iptables Proxier" in logs("ds/kube-proxy")
+    assert "No kube-proxy mode specified: defaulting to 'iptables'" in logs("ds/kube-proxy")
     config = kubeadm.get("ConfigMap", "kube-proxy", "kube-system")["data"]["config.conf"]
     patch = json.dumps({"data": {"config.conf": re.sub("(?m)^mode:.*", "mode: ipvs", config)}})
     kubeadm.kubectl(["patch", "-n", "kube-system", "cm", "kube-proxy", "-p", patch])
     kubeadm.settle()
     assert "Using ipvs Proxier" in logs("ds/kube-proxy")
+    assert "The ipvs proxier has been deprecated" in logs("ds/kube-proxy")
     assert "Using ipvs Proxier" in kubeadm.shell("node-1", "cat /var/log/containers/kube-proxy*")
 
 

@@ -32,6 +32,16 @@ SIMULATED = (
     "ipvs.scheduler",
     *(f"{mode}.masqueradeAll" for mode in MODES),
 )
+DEFAULT_MODE_WARNING = (
+    "No kube-proxy mode specified: defaulting to 'iptables'. Note that in Kubernetes 1.40 the "
+    "default mode will switch to 'nftables'. If you wish to continue using 'iptables' mode, you "
+    "must explicitly specify 'mode: iptables' in the kube-proxy config file, or '--proxy-mode "
+    "iptables' on the kube-proxy command line."
+)
+IPVS_WARNING = (
+    "The ipvs proxier has been deprecated and will be disabled by default in Kubernetes 1.40 and "
+    "removed in Kubernetes 1.43. Migrate to the 'nftables' proxier instead."
+)
 
 
 class Config(NamedTuple):
@@ -43,6 +53,14 @@ class Config(NamedTuple):
     cluster_cidrs: tuple[str, ...] = ()
     healthz_address: tuple[str, int] = HEALTHZ_ADDRESS
     metrics_address: tuple[str, int] = METRICS_ADDRESS
+    is_mode_set: bool = False
+
+    @property
+    def warning(self) -> str:
+        """What kube-proxy logs about the future of its mode when it starts."""
+        if self.mode == "ipvs":
+            return IPVS_WARNING
+        return "" if self.is_mode_set else DEFAULT_MODE_WARNING
 
 
 def read(config_map: Obj | None) -> Config:
@@ -90,6 +108,7 @@ def parse(text: str) -> Config:
         cidrs,
         _parse_bind_address(fields.get("healthzBindAddress"), "Healthz", HEALTHZ_ADDRESS),
         _parse_bind_address(fields.get("metricsBindAddress"), "Metrics", METRICS_ADDRESS),
+        bool(fields.get("mode")),
     )
 
 

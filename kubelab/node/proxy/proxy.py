@@ -255,6 +255,8 @@ class KubeProxy(OnDemand):
             self.written = {}
             self.marked = dict.fromkeys([*self.ports, *self.slices])
             self._install_mode(kernel, mode)
+            if self.config.warning:
+                self.note(mode_warning=self.config.warning)
         marked, self.marked = self.marked, {}
         changed: dict[str, dict[str, list[str]]] = {}
         # For each port that is listed, what its rules matched before and match now, if it has any.

@@ -152,4 +152,6 @@ def format_entries(
         # Users search for this line, so it has upstream's wording.
         if role == "kube-proxy" and detail.get("full") and "mode" in detail:
             yield ns, format_klog(ns, "I", "server_linux.go:1", f'"Using {detail["mode"]} Proxier"')
+            if warning := detail.get("mode_warning"):
+                yield ns, format_klog(ns, "E", "server_linux.go:1", f'"{warning}"')
         yield ns, format_klog(ns, "E" if has_failed else "I", "kubelab.go:1", text)

@@ -199,14 +199,10 @@ def test_pods_wait_until_the_node_has_a_pod_network() -> None:
     assert lab.status()["podIP"] == "10.244.7.2"
 
 
-def test_missing_pull_secret_is_reported_but_the_pod_starts() -> None:
+def test_missing_pull_secret_is_not_reported_if_the_pod_starts() -> None:
     lab = Lab()
     lab.config_map("there", {}, "Secret")
     lab.pod(APP, imagePullSecrets=[{"name": "there"}, {"name": "regcred"}])
     lab.run(10)
-    text = (
-        "Unable to retrieve some image pull secrets (regcred); "
-        "attempting to pull the image may not succeed."
-    )
-    assert lab.happened()[0][1:] == ("FailedToRetrieveImagePullSecret", text)
+    assert "FailedToRetrieveImagePullSecret" not in [row[1] for row in lab.happened()]
     assert lab.phases()[-1][1] == "Running"

@@ -6,6 +6,7 @@ import re
 
 import pytest
 
+from kubelab.api.helpers.status_conditions import get_condition
 from tests.stories.nodes.lines import cluster, line, pod, told
 
 pytestmark = pytest.mark.slow
@@ -91,3 +92,23 @@ def test_pull_retry_picks_up_a_late_secret() -> None:
     assert message.startswith("Unable to retrieve some image pull secrets (late); ")
     assert count > 1
     assert rows["Pulled"][0].startswith(f'Successfully pulled image "{image}"')
+
+
+def test_a_pod_without_a_ready_sandbox_says_why() -> None:
+    c = cluster()
+    volumes = [{"name": "v", "configMap": {"name": "missing"}}]
+    mounts = [{"name": "v", "mountPath": "/v"}]
+    c.apply(pod("early", {"image": "nginx", "volumeMounts": mounts}, volumes=volumes))
+    c.apply(pod("done", {"image": "busybox", "command": ["true"]}, restartPolicy="Never"))
+    c.run(15)
+    for name, message in (("early", "no pod sandbox exists"), ("done", "pod sandbox is not ready")):
+        row = get_condition(c.get("Pod", name), "PodReadyToStartContainers")
+        assert (row["status"], row["reason"]) == ("False", "PodSandboxNotReady")
+        assert row["message"] == message
+
+
+def test_the_events_of_a_registered_node_have_its_uid() -> None:
+    c = cluster()
+    events = c.list("Event", "default")
+    uids = {one["involvedObject"]["uid"] for one in events if one["reason"] == "NodeReady"}
+    assert uids == {node["metadata"]["uid"] for node in c.list("Node")}

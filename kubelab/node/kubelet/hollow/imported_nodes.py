@@ -36,6 +36,7 @@ from kubelab.node.kubelet.hollow import sibling_status
 from kubelab.node.kubelet.hollow.on_demand import Factory, OnDemandNodes
 from kubelab.node.kubelet.hollow.sibling_status import PodOutcome
 from kubelab.node.kubelet.node.node_status import NO_PRESSURE_CONDITIONS, get_internal_ips
+from kubelab.node.kubelet.status.pod_status import SANDBOX_NOT_READY, STOPPED_SANDBOX
 from kubelab.sim.kernel import SECOND, RoutineTimer, format_micro_timestamp, parse_timestamp
 from kubelab.sim.records.reasons import Subject
 
@@ -278,8 +279,9 @@ class ImportedNodes(OnDemandNodes):
         finished = fate.phase in ("Succeeded", "Failed")
         reason = {"Succeeded": "PodCompleted", "Failed": "PodFailed"}.get(fate.phase, "")
         unready = {"reason": reason or "ContainersNotReady"}
+        stopped = {"reason": SANDBOX_NOT_READY, "message": STOPPED_SANDBOX}
         rows = [
-            ("PodReadyToStartContainers", not finished, {}),
+            ("PodReadyToStartContainers", not finished, stopped),
             ("Initialized", True, {}),
             ("Ready", fate.ready, unready),
             ("ContainersReady", fate.ready, unready),

@@ -40,6 +40,7 @@ from kubelab.node.kubelet.images import image_manager
 from kubelab.node.kubelet.object_cache import LONG_LIVED_TTL_NS
 from kubelab.node.kubelet.pod import security_context, start_container
 from kubelab.node.kubelet.status import container_status, pod_resources
+from kubelab.node.kubelet.status.pod_status import SANDBOX_NOT_READY, STOPPED_SANDBOX
 from kubelab.node.runtime import images, resource_usage
 from kubelab.node.runtime.cri.api import ImageStatus
 from kubelab.node.runtime.cri.containerd import Containerd
@@ -262,6 +263,8 @@ def build_terminated_status(pod: Obj, now: str) -> Obj:
         since = row["lastTransitionTime"] if stays_true else now
         state = {"status": "True" if stays_true else "False", "lastTransitionTime": since}
         why = {"reason": reason} if reason else {}
+        if row["type"] == "PodReadyToStartContainers":
+            why = {"reason": SANDBOX_NOT_READY, "message": STOPPED_SANDBOX}
         rows.append(merge_fields(row, observedGeneration=generation, **state, **why))
     container = previous["containerStatuses"][0]
     terminated = {

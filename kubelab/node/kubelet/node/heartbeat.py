@@ -77,9 +77,12 @@ class NodeReporter:
         self.plugin: cni.NetworkConfig | None = None
         # The pods that use or wait for each attached volume, by unique volume name.
         self.in_use: dict[str, dict[str, None]] = {}
-        # The reference to the node in Events. Its UID is the node's name.
-        self.reference = build_node_reference(kubelet.node_name)
         self.recorder = EventRecorder(kubelet, "kubelet", host=kubelet.node_name)
+
+    @property
+    def reference(self) -> Obj:
+        """The reference to the node in Events."""
+        return build_node_reference(self.kubelet.node_name, get(self.node, "metadata", "uid"))
 
     @property
     def ready(self) -> bool:
@@ -474,9 +477,13 @@ class NodeReporter:
             self.send_lease(response.body)
 
 
-def build_node_reference(node: str) -> Obj:
-    """Return the reference that a kubelet uses for its node in Events."""
-    metadata = {"name": node, "uid": node}
+def build_node_reference(node: str, uid: str | None = None) -> Obj:
+    """Return the reference that a kubelet uses for its node in Events.
+
+    Until the kubelet has seen its Node, the name stands in for the UID, so that `kubectl describe
+    node` finds those Events too.
+    """
+    metadata = {"name": node, "uid": uid or node}
     return freeze(  # type: ignore[no-any-return]
         {
             "apiVersion": "v1",

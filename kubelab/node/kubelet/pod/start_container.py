@@ -76,25 +76,27 @@ class ContainerStarter:
         return self.build_config()
 
     def on_pull_secrets_fetched(self) -> None:
-        """Record an Event for any missing pull secrets, and start pulling images."""
+        """Start pulling images, even if a pull secret is missing."""
+        self.on_volume_image_ready(CallResult(True))
+
+    def _report_pull_failure(self, failure: PullFailure) -> None:
+        """Record why there is no image and, after a failed pull, which secrets are missing."""
         worker = self.worker
         refs = contents.pull_secrets(worker.pod)
         missing = [ref.name for ref in refs if worker.kubelet.objects.get_known(ref) is None]
-        if missing:
+        if missing and failure.reason == "ErrImagePull":
             text = (
                 f"Unable to retrieve some image pull secrets ({', '.join(missing)}); "
                 "attempting to pull the image may not succeed."
             )
             worker.record_event("Warning", "FailedToRetrieveImagePullSecret", text)
-        self.on_volume_image_ready(CallResult(True))
+        worker.record_start_failure(self.name, failure.reason, failure.message, failure.retry_ns)
 
     def on_volume_image_ready(self, answer: CallResult) -> None:
         """Ensure the next image volume, or the container's own image once those are done."""
         worker, failure = self.worker, answer.value
         if not answer.ok and isinstance(failure, PullFailure):
-            worker.record_start_failure(
-                self.name, failure.reason, failure.message, failure.retry_ns
-            )
+            self._report_pull_failure(failure)
         elif self.mounted:
             wanted = self.mounted.pop(0)
             worker.kubelet.images.ensure_image_exists(
@@ -114,9 +116,7 @@ class ContainerStarter:
                 if failure.reason != "ImagePullBackOff":
                     text = f"Error: {failure.reason}"
                     worker.record_event("Warning", "Failed", text, self.field_path)
-                worker.record_start_failure(
-                    self.name, failure.reason, failure.message, failure.retry_ns
-                )
+                self._report_pull_failure(failure)
             else:
                 worker.record_start_failure(self.name, "ImageInspectError", answer.error)
             return

@@ -21,10 +21,14 @@ from kubelab.node.kubelet.pod import container_actions
 from kubelab.node.kubelet.static_pod_defaults import is_static
 from kubelab.node.kubelet.status.container_status import ContainerSummary, summarize_containers
 from kubelab.node.kubelet.status.phase import get_phase
-from kubelab.node.runtime.cri.api import ContainerStatus
+from kubelab.node.runtime.cri.api import ContainerStatus, Sandbox
 
 if TYPE_CHECKING:
     from kubelab.node.kubelet.pod.pod_worker import PodWorker
+
+# The reason and the messages of a false PodReadyToStartContainers.
+SANDBOX_NOT_READY = "PodSandboxNotReady"
+NO_SANDBOX, STOPPED_SANDBOX = "no pod sandbox exists", "pod sandbox is not ready"
 
 
 def generate_pod_status(worker: PodWorker) -> Obj:
@@ -65,8 +69,7 @@ def generate_pod_status(worker: PodWorker) -> Obj:
         "phase": phase,
     }
     if not rejected:
-        network = sandbox is not None and sandbox.ready
-        status["conditions"] = build_conditions(worker, network, phase, regular, initial)
+        status["conditions"] = build_conditions(worker, phase, regular, initial)
     if worker.status_override is not None and phase in TERMINAL_PHASES:
         status["reason"], status["message"] = worker.status_override[1], worker.status_override[2]
     elif previous_phase in TERMINAL_PHASES:
@@ -108,7 +111,6 @@ def _get_container_name(body: Obj) -> str:
 
 def build_conditions(
     worker: PodWorker,
-    network: bool,
     phase: str,
     regular: list[ContainerSummary],
     initial: list[ContainerSummary],
@@ -119,7 +121,7 @@ def build_conditions(
     if worker.disrupted:
         entries.append(("DisruptionTarget", "True", "TerminationByKubelet", worker.disrupted))
     entries += [
-        ("PodReadyToStartContainers", "True" if network else "False", "", ""),
+        ("PodReadyToStartContainers", *_build_sandbox_condition(worker.sandbox)),
         ("Initialized", *_build_initialized_condition(phase, regular, initial)),
     ]
     containers_ready = _build_containers_ready_condition(phase, regular, initial)
@@ -154,6 +156,12 @@ def build_conditions(
             row["message"] = message
         out.append(Obj(row))
     return Arr(out)
+
+
+def _build_sandbox_condition(sandbox: Sandbox | None) -> tuple[str, str, str]:
+    if sandbox is not None and sandbox.ready:
+        return "True", "", ""
+    return "False", SANDBOX_NOT_READY, NO_SANDBOX if sandbox is None else STOPPED_SANDBOX
 
 
 def _build_initialized_condition(

@@ -152,7 +152,6 @@
   line: |2
         0  pod web: Pending
         0  pod web: Pending; c waiting ContainerCreating
-        0  Warning FailedToRetrieveImagePullSecret web: Unable to retrieve some image pull secrets (regcred); attempting to pull the image may not succeed.
         1  pod web: Running ready; c running
 
 - fact: The files of an image can be a volume; its pull is told of the pod.

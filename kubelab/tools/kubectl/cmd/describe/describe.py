@@ -116,7 +116,7 @@ def _search_events(session: Session, obj: Obj) -> Any:
     events = []
     # The events of a static pod carry its own UID, not that of its mirror pod.
     own = annotations_of(obj).get("kubernetes.io/config.mirror") or uid_of(obj)
-    # In node events, the kubelet uses the node's name as the UID.
+    # A kubelet that has not seen its Node yet uses the node's name as the UID.
     for uid in (own, name_of(obj)) if obj.get("kind") == "Node" else (own,):
         asked = ",".join([*fields, f"involvedObject.uid={uid}"])
         try:

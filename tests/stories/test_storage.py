@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from kubelab import Cluster
-from kubelab.api.objects import get
+from kubelab.api.objects import get, without
 
 pytestmark = pytest.mark.slow
 
@@ -91,7 +91,8 @@ def test_a_claim_of_the_default_class_waits_for_its_first_pod() -> None:
     held = c.get("PersistentVolumeClaim", "data")
     name = f"pvc-{held['metadata']['uid']}"
     assert held["spec"]["volumeName"] == name
-    assert held["status"] == {
+    assert [row["reason"] for row in held["status"]["conditions"]] == ["PodUsingPVC"]
+    assert without(held["status"], ("conditions",)) == {
         "phase": "Bound",
         "accessModes": ["ReadWriteOnce"],
         "capacity": {"storage": "1Gi"},

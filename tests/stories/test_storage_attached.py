@@ -81,12 +81,48 @@ def test_second_node_waits_until_the_volume_is_detached(attached: Cluster) -> No
     cluster.apply(pod("two", "node-2", "cat /data/x; sleep 3600"))
     cluster.run(10)
     assert get(cluster.get("Pod", "two"), "status", "phase") == "Pending"
-    text = 'Multi-Attach error for volume "disk" Volume is already used by pod(s) one'
+    text = 'Waiting for detach for volume "disk" Volume is already used by pod(s) one'
     assert any(row[:2] == ("FailedAttachVolume", text) for row in events(cluster, "Pod"))
     cluster.delete("Pod", "one")
     assert cluster.run_until("pod/two condition=Ready", 20)
     assert cluster.kubectl("logs two") == "hello\n"
     assert [item["spec"]["nodeName"] for item in cluster.list("VolumeAttachment")] == ["node-2"]
+
+
+def test_a_bound_claim_says_whether_a_pod_uses_it(attached: Cluster) -> None:
+    cluster = attached.fork()
+
+    def read_condition() -> tuple[str, ...]:
+        (row,) = cluster.get("PersistentVolumeClaim", "data")["status"]["conditions"]
+        return row["type"], row["status"], row["reason"], row["message"]
+
+    used = ("Unused", "False", "PodUsingPVC", "A pod is currently referencing this PVC")
+    unused = ("Unused", "True", "NoPodsUsingPVC", "No pods are currently referencing this PVC")
+    assert read_condition() == used
+    cluster.delete("Pod", "one")
+    cluster.run(5)
+    assert read_condition() == unused
+    assert unused[3] in cluster.kubectl("describe pvc data")
+    brief = pod("brief", "node-1", "sleep 5")
+    brief["spec"]["restartPolicy"] = "Never"
+    cluster.apply([brief, claim("unbound", "1Gi", storageClassName="")])
+    cluster.run(1)
+    assert read_condition() == used
+    assert cluster.run_until("pod/brief jsonpath={.status.phase}=Succeeded", 30)
+    cluster.run(1)
+    assert read_condition() == unused
+    assert "conditions" not in cluster.get("PersistentVolumeClaim", "unbound")["status"]
+
+
+def test_a_driver_that_asks_for_csi_nodes_is_told_that_there_are_none(attached: Cluster) -> None:
+    driver = {
+        "apiVersion": "storage.k8s.io/v1",
+        "kind": "CSIDriver",
+        "metadata": {"name": "disks.example.com"},
+        "spec": {"preventPodSchedulingIfMissing": True},
+    }
+    response = attached.fork().request("POST", "/apis/storage.k8s.io/v1/csidrivers", body=driver)
+    assert "does not simulate spec.preventPodSchedulingIfMissing" in str(response.headers)
 
 
 def test_volume_is_force_detached_from_a_dead_node_after_six_minutes(attached: Cluster) -> None:
@@ -142,7 +178,7 @@ def test_claim_expands_only_if_its_class_allows_it() -> None:
     cluster.settle()
     held = cluster.get("PersistentVolumeClaim", "data")
     assert held["status"]["capacity"] == {"storage": "2Gi"}
-    assert not held["status"].get("conditions")
+    assert [row["type"] for row in held["status"]["conditions"]] == ["Unused"]
     made = cluster.get("PersistentVolume", held["spec"]["volumeName"])
     assert made["spec"]["capacity"] == {"storage": "2Gi"}
     reasons = [row[0] for row in events(cluster, "PersistentVolumeClaim")]

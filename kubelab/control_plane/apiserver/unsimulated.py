@@ -78,6 +78,11 @@ def get_unsimulated_warnings(
             f"kubelab does not simulate the provisioner {obj['provisioner']}, so this class "
             f"creates no volumes: use {DISK} for zonal disks, or {DIRECTORY}"
         )
+    if kind.built_in_name == "CSIDriver" and get(obj, "spec", "preventPodSchedulingIfMissing"):
+        messages.append(
+            "kubelab does not simulate spec.preventPodSchedulingIfMissing: its kubelets create no "
+            "CSINode objects, so the scheduler assumes that every node has the driver"
+        )
     messages += get_webhook_warnings(kind, obj)
     spec, path = _find_pod_spec(kind, obj)
     if spec is not None and not _is_fully_simulated(spec):

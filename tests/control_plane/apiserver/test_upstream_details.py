@@ -92,4 +92,6 @@ def test_a_lost_claim_has_no_access_modes(c):
     c.kubectl("delete pv a --wait=false")
     c.kubectl("""patch pv a --type=merge -p '{"metadata":{"finalizers":null}}'""")
     c.run(20)
-    assert c.get("PersistentVolumeClaim", "a")["status"] == {"phase": "Lost"}
+    status = c.get("PersistentVolumeClaim", "a")["status"]
+    assert (status["phase"], status.keys()) == ("Lost", {"phase", "conditions"})
+    assert [row["type"] for row in status["conditions"]] == ["Unused"]

@@ -21,8 +21,11 @@ from kubelab.api.helpers import volumes as rules
 from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import NOTHING, Obj, freeze, get, key_of, name_of, with_
 from kubelab.api.rest import Response
-from kubelab.control_plane.controllers.util.pods import is_terminal, is_terminating
-from kubelab.control_plane.controllers.volume.pod_claims import PODS_WITH_CLAIMS, PodClaims
+from kubelab.control_plane.controllers.volume.pod_claims import (
+    PODS_WITH_CLAIMS,
+    PodClaims,
+    is_pod_terminated,
+)
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
@@ -43,14 +46,6 @@ def get_attachment_name(volume: Obj, node: str) -> str:
     return f"csi-{hashlib.sha256(text.encode()).hexdigest()}"
 
 
-def _is_terminated(pod: Obj) -> bool:
-    """Check whether a pod has ended, or has been deleted while none of its containers runs."""
-    fields = ("initContainerStatuses", "containerStatuses", "ephemeralContainerStatuses")
-    states = [one.get("state") or {} for name in fields for one in get(pod, "status", name) or ()]
-    is_idle = all("waiting" in state or "terminated" in state for state in states)
-    return is_terminal(pod) or (is_terminating(pod) and is_idle)
-
-
 class AttachDetachController(Controller):
     """Attaches and detaches volumes. Its queue keys are volume names."""
 
@@ -65,7 +60,7 @@ class AttachDetachController(Controller):
         self.users = PodClaims()
         # When each volume stopped being needed on a node, by volume and node.
         self.idle_ns: dict[tuple[str, str], int] = {}
-        # The nodes on which each volume's Multi-Attach error has been reported.
+        # The nodes on which each volume's wait for a detach has been reported.
         self.reported: dict[str, set[str]] = {}
         self.claims = self.watch(rules.CLAIM, "on_claim")
         self.volumes = self.watch(rules.VOLUME)
@@ -141,7 +136,7 @@ class AttachDetachController(Controller):
             for key in self.users.get_pods_using_claim(f"{ref['namespace']}/{ref['name']}"):
                 pod = self.pods.get(key)
                 node = get(pod, "spec", "nodeName") if pod is not None else None
-                if pod is not None and node and not _is_terminated(pod):
+                if pod is not None and node and not is_pod_terminated(pod):
                     pods_by_node.setdefault(node, []).append(pod)
         return pods_by_node
 
@@ -157,8 +152,8 @@ class AttachDetachController(Controller):
                 for pod in self._group_pods_by_node(volume).get(other, ())
             ]
             text = (
-                "Volume is already exclusively attached to one node and can't be attached to "
-                "another"
+                "Volume is already exclusively attached to one node, waiting on detach before it "
+                "can be attached to another node"
             )
             if users:
                 text = f"Volume is already used by pod(s) {', '.join(map(name_of, users))}"
@@ -175,7 +170,7 @@ class AttachDetachController(Controller):
                     slot=self.key,
                     **place,
                 )
-                message = f'Multi-Attach error for volume "{name_of(volume)}" {text}'
+                message = f'Waiting for detach for volume "{name_of(volume)}" {text}'
                 if node not in reported:
                     self.recorder.event(pod, "Warning", "FailedAttachVolume", message)
             reported.add(node)

@@ -7,7 +7,8 @@ can use several claims.
 from __future__ import annotations
 
 from kubelab.api.client.informer import HandlerFilter
-from kubelab.api.objects import NOTHING, Obj, key_of, name_of, namespace_of
+from kubelab.api.objects import NOTHING, Obj, get, key_of, name_of, namespace_of
+from kubelab.control_plane.controllers.util.pods import is_terminal, is_terminating
 
 
 def get_claim_keys(pod: Obj) -> list[str]:
@@ -20,6 +21,14 @@ def get_claim_keys(pod: Obj) -> list[str]:
         elif volume.get("ephemeral"):
             keys.append(f"{namespace_of(pod)}/{name_of(pod)}-{volume['name']}")
     return keys
+
+
+def is_pod_terminated(pod: Obj) -> bool:
+    """Check whether a pod has ended, or has been deleted while none of its containers runs."""
+    fields = ("initContainerStatuses", "containerStatuses", "ephemeralContainerStatuses")
+    states = [one.get("state") or {} for name in fields for one in get(pod, "status", name) or ()]
+    is_idle = all("waiting" in state or "terminated" in state for state in states)
+    return is_terminal(pod) or (is_terminating(pod) and is_idle)
 
 
 def uses_claims(pod: Obj) -> bool:

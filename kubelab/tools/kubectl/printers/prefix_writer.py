@@ -99,6 +99,23 @@ class PrefixWriter:
             reason, message = row.get("reason", ""), row.get("message", "")
             self.write(1, f"{row['type']}\t{row['status']}\t{time}\t{reason}\t{message}")
 
+    def write_timed_conditions(self, obj: Obj, time_field: str) -> None:
+        """Write the conditions with their messages, a time of theirs and their transition time."""
+        conditions = get(obj, "status", "conditions", default=())
+        if not conditions:
+            return
+        title = time_field[0].upper() + time_field[1:]
+        self.write(0, "Conditions:")
+        self.write(1, f"Type\tStatus\t{title}\tLastTransitionTime\tReason\tMessage")
+        self.write(1, "----\t------\t-----------------\t------------------\t------\t-------")
+        for row in conditions:
+            self.write(
+                1,
+                f"{row['type']} \t{row['status']} \t{format_time(row.get(time_field))} \t"
+                f"{format_time(row.get('lastTransitionTime'))} \t{row.get('reason', '')} \t"
+                f"{row.get('message', '')}",
+            )
+
     def write_events(self, events: Sequence[Obj] | None) -> None:
         """Write the object's events as a table."""
         if events is None:

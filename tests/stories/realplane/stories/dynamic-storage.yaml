@@ -54,4 +54,5 @@ steps:
 - until: persistentvolumes/kept.$NS status.phase=Released
 - get: persistentvolumes/kept.$NS
 accept:
+  'status\.conditions: real "\(nothing\)", kubelab \[\{[^{]*"type": "Unused"\}\]$': a bound claim has this condition in 1.37 (pkg/controller/volume/pvcprotection)
   "spec.capacity: Unsupported value": kubelab does not tell an empty map from none

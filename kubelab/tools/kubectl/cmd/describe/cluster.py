@@ -42,18 +42,7 @@ def _describe_node(session: Session, page: PrefixWriter, node: Obj, events: Any)
     unschedulable = "true" if get(node, "spec", "unschedulable") else "false"
     page.write(0, f"Unschedulable:\t{unschedulable}")
     _write_lease(session, page, name_of(node))
-    conditions = get(node, "status", "conditions", default=())
-    if conditions:
-        page.write(0, "Conditions:")
-        page.write(1, "Type\tStatus\tLastHeartbeatTime\tLastTransitionTime\tReason\tMessage")
-        page.write(1, "----\t------\t-----------------\t------------------\t------\t-------")
-        for row in conditions:
-            page.write(
-                1,
-                f"{row['type']} \t{row['status']} \t{format_time(row.get('lastHeartbeatTime'))} \t"
-                f"{format_time(row.get('lastTransitionTime'))} \t{row.get('reason', '')} \t"
-                f"{row.get('message', '')}",
-            )
+    page.write_timed_conditions(node, "lastHeartbeatTime")
     page.write(0, "Addresses:")
     for row in get(node, "status", "addresses", default=()):
         page.write(1, f"{row['type']}:\t{row['address']}")

@@ -71,6 +71,7 @@ def _describe_claim(session: Session, page: PrefixWriter, obj: Obj, events: Any)
         page.write(1, f"Kind:\t{source['kind']}")
         page.write(1, f"Name:\t{source['name']}")
     page.write_multiline("Used By", users or [NONE])
+    page.write_timed_conditions(obj, "lastProbeTime")
     page.write_events(events)
 
 

@@ -17,6 +17,9 @@ from tests.compat.test_47a4464 import describe_cluster
 RECORDED = Path(__file__).parent / "8b13b92"
 GRADING = RECORDED / "grading"
 TASKS = json.loads((RECORDED / "tasks.json").read_text())
+# Kubernetes 1.37 checks an edited autoscaler at once, so this pod is created five seconds earlier,
+# in the middle of a rollout. No recorded command names it.
+RENAMED = {"web-85857f986-n2hfd": "web-85857f986-7fdnw"}
 
 pytestmark = [pytest.mark.promise, pytest.mark.slow]
 
@@ -47,5 +50,6 @@ def test_the_hand_ins_keep_their_marks(folder):
 def test_a_solved_task_reopens_solved(who, name):
     assert learn.restore_work(GRADING / f"hand-ins/{who}.zip")
     task, then = learn.challenge(name), TASKS[who][name]
-    assert describe_cluster(task.cluster) == (then["time"], then["pods"])
+    pods = {RENAMED.get(pod, pod): node for pod, node in then["pods"].items()}
+    assert describe_cluster(task.cluster) == (then["time"], pods)
     assert task.check()

@@ -94,7 +94,7 @@ def is_not_running(s):
 def is_at_limit(s):
     available = s.status.get("availableReplicas", s.status.get("numberAvailable", 0))
     is_unfinished = len({pod["metadata"]["ownerReferences"][0]["uid"] for pod in s.pods}) > 1
-    is_unfinished |= s.obj["kind"] == "DaemonSet" or s.status.get("updatedReplicas", 0) == 0
+    is_unfinished |= s.obj["kind"] != "Deployment" or s.status.get("updatedReplicas", 0) == 0
     return available <= s.values["least"] and is_unfinished
 
 
@@ -206,7 +206,6 @@ PREDICATES = {
     "program": lambda s: s.status["phase"] in ("Pending", "Running"),
     "pod deadline": lambda s: s.spec["activeDeadlineSeconds"] == s.values["seconds"],
     "grace period": lambda s: s.is_running(),
-    "first check": lambda s: not s.status.get("conditions"),
     "next check": exists,
     "stabilization": lambda s: (
         get_condition(s.obj, "AbleToScale")["reason"] == "ScaleDownStabilized"

@@ -98,14 +98,29 @@ def size(cluster: Cluster) -> int:
     ("replicas", "cpu", "after"),
     [(3, "90m", 6), (3, "53m", 3), (3, "55m", 3), (3, "56m", 4), (2, "250m", 4), (4, "44m", 4)],
 )
-def test_first_sync_scales_to_usage_after_15_seconds(replicas: int, cpu: str, after: int) -> None:
+def test_first_sync_scales_to_usage_at_once(replicas: int, cpu: str, after: int) -> None:
     cluster = started(replicas, cpu)
     cluster.apply(scaler())
-    cluster.run(14)
-    assert size(cluster) == replicas
-    cluster.run(2)
+    cluster.run(1)
     assert size(cluster) == after
     assert told(cluster) == ([("SuccessfulRescale", SCALED.format(after))] * (after != replicas))
+
+
+def test_an_edit_starts_a_new_generation_that_is_checked_at_once() -> None:
+    cluster = started(3, "50m")
+
+    def read_generations() -> tuple[int, int]:
+        hpa = cluster.get("HorizontalPodAutoscaler", "web")
+        return hpa["metadata"]["generation"], hpa["status"]["observedGeneration"]
+
+    cluster.apply(scaler())
+    cluster.run(1)
+    cluster.kubectl("label hpa web team=shop")
+    cluster.run(1)
+    assert read_generations() == (1, 1)
+    cluster.apply(scaler(minReplicas=5))
+    cluster.run(1)
+    assert (read_generations(), size(cluster)) == ((2, 2), 5)
 
 
 @pytest.mark.parametrize(("replicas", "after"), [(5, 1), (10, 5)])
@@ -173,7 +188,7 @@ def test_highest_metric_wins_and_a_failing_one_blocks_only_scale_down() -> None:
     cpu = scaler()["spec"]["metrics"][0]
     cluster = started(2, "90m")
     cluster.apply(scaler([custom, cpu]))
-    cluster.run(16)
+    cluster.run(1)
     assert size(cluster) == 4
     assert told(cluster)[0] == (
         "FailedGetPodsMetric",
@@ -195,7 +210,10 @@ def test_two_autoscalers_for_the_same_pods_block_each_other() -> None:
     cluster.run(60)
     assert size(cluster) == 3
     assert conditions(cluster)["ScalingActive"][:2] == ("False", "AmbiguousSelector")
-    text = "pods by selector app=web are controlled by multiple HPAs: [default/other default/web]"
+    text = (
+        "pods by selector app=web are controlled by more than one HPA "
+        "(e.g. [default/other default/web])"
+    )
     assert ("AmbiguousSelector", text) in told(cluster)
 
 

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from kubelab import Cluster
+from kubelab import Cluster, views
 from kubelab.addons.metrics.adapter import MANIFEST
 from kubelab.api.errors import ApiError
 from kubelab.api.objects import name_of
@@ -96,7 +96,7 @@ def test_object_metric_supports_value_and_average_value_targets(
     c.set_metric("svc/web", "hits", value)
     source = {"metric": {"name": "hits"}, "describedObject": ROUTE, "target": target}
     c.apply(scaler([{"type": "Object", "object": source}]))
-    c.run(17)
+    c.run(1)
     assert size(c) == after
     if name:
         assert told(c)[-1][1] == f"New size: {after}; reason: {name} above target"
@@ -122,6 +122,60 @@ def test_external_metric_counts_the_selected_series() -> None:
     c.run(17)
     assert conditions(c)["ScalingActive"][:2] == ("False", "FailedGetExternalMetric")
     assert "no metrics returned from external metrics API" in conditions(c)["ScalingActive"][2]
+
+
+def build_queue_scaler(type_: str = "AverageValue", **spec: Any) -> dict[str, Any]:
+    """Build an autoscaler that may scale to zero, with a target of 30 jobs."""
+    target = {"type": type_, type_[0].lower() + type_[1:]: "30"}
+    metrics = [{"type": "External", "external": {"metric": {"name": "jobs"}, "target": target}}]
+    behavior = {"scaleDown": {"stabilizationWindowSeconds": 0}}
+    return scaler(metrics, **{"minReplicas": 0, "behavior": behavior, **spec})
+
+
+def scale_to_zero(type_: str = "AverageValue") -> Cluster:
+    c = started(2, "1m")
+    c.set_metric("ns/default", "jobs", 0)
+    c.apply(build_queue_scaler(type_))
+    c.run(17)
+    assert size(c) == 0
+    return c
+
+
+@pytest.mark.parametrize("type_", ["AverageValue", "Value"])
+def test_an_autoscaler_scales_to_zero_and_back(type_: str) -> None:
+    c = scale_to_zero(type_)
+    text = "the HPA controller scaled the workload to zero"
+    assert conditions(c)["ScaledToZero"] == ("True", "ScaledToZero", text)
+    assert conditions(c)["ScalingActive"][:2] == ("True", "ValidMetricFound")
+    assert "so the target of 30 calls for 0." in views.load(c).picture().svg()
+    c.set_metric("ns/default", "jobs", 70)
+    c.run(15)
+    assert size(c) == 3
+    assert conditions(c)["ScaledToZero"][:2] == ("False", "NotScaledToZero")
+
+
+def test_raising_the_minimum_wakes_a_target_that_the_autoscaler_scaled_to_zero() -> None:
+    c = scale_to_zero()
+    c.apply(build_queue_scaler(minReplicas=2))
+    c.run(1)
+    reason = "Current number of replicas below Spec.MinReplicas"
+    assert told(c)[-1] == ("SuccessfulRescale", f"New size: 2; reason: {reason}")
+
+
+def test_a_target_that_you_scale_to_zero_stays_there() -> None:
+    c = started(2, "1m")
+    c.set_metric("ns/default", "jobs", 60)
+    c.apply(build_queue_scaler())
+    c.run(1)
+    c.kubectl("scale deployment web --replicas=0")
+    c.run(31)
+    assert size(c) == 0
+    assert conditions(c)["ScalingActive"][:2] == ("False", "ScalingDisabled")
+
+
+def test_scaling_to_zero_requires_a_metric_that_needs_no_pods() -> None:
+    with pytest.raises(ApiError, match="at least one Object or External metric"):
+        started(2, "1m").apply(scaler(minReplicas=0))
 
 
 def test_metrics_require_authorization_and_valid_arguments() -> None:

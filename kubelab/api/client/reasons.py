@@ -220,6 +220,9 @@ REASONS: dict[str, Reason] = {
         "the pod template changed",
         detail="the pod template changed, and a StatefulSet replaces its highest ordinal first",
     ),
+    "delete-unavailable-stateful-pod": Reason(
+        "delete {pod}", "deletes pod {pod}", "it has an old template and is unavailable anyway"
+    ),
     "delete-terminated-stateful-pod": Reason(
         "delete {pod}",
         "deletes pod {pod}",

@@ -308,7 +308,7 @@ HOLD_REASONS: dict[str, HoldReason] = {
     ),
     # A pod, on the pod that uses the volume or else on the volume.
     Reason.ATTACHED_ELSEWHERE: HoldReason(
-        "Multi-Attach",
+        "Detach",
         "{subject} cannot use volume {volume}, which is still attached to {node}",
         "for the volume to be detached",
         "A ReadWriteOnce volume is attached to one node at a time.",
@@ -627,11 +627,6 @@ HOLD_REASONS: dict[str, HoldReason] = {
         setting="outcome",
     ),
     # Autoscalers.
-    Reason.FIRST_CHECK: _timer(
-        "Autoscaler",
-        "{subject} has not checked its metrics yet",
-        "before it first checks the metrics",
-    ),
     Reason.NEXT_CHECK: _timer(
         "Autoscaler",
         "{subject} checks its metrics every 15 s",

@@ -95,7 +95,6 @@ class Reason(StrEnum):
     PROGRAM = "program"
     POD_DEADLINE = "pod deadline"
     GRACE_PERIOD = "grace period"
-    FIRST_CHECK = "first check"
     NEXT_CHECK = "next check"
     STABILIZATION = "stabilization"
     NO_METRICS = "no metrics"

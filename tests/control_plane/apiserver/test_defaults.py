@@ -40,6 +40,8 @@ OTHERS = {
 }
 # An empty list of drivers is serialized as null.
 OTHERS["CSINode"] = {"spec.drivers"}
+# This has a default in 1.37, in pkg/apis/apps/v1/defaults.go.
+OTHERS["StatefulSet"] = {"spec.updateStrategy.rollingUpdate.maxUnavailable"}
 
 
 def differences(one: Any, other: Any, path: str = "") -> list[str]:
@@ -106,13 +108,14 @@ def test_pod_condition_always_has_both_timestamps():
     assert filled == {"type": "Ready", "status": "True", "lastProbeTime": None}
 
 
-def test_field_of_a_disabled_feature_is_dropped():
-    rolling = {"maxUnavailable": 2, "partition": 1}
+@pytest.mark.parametrize(("given", "stored"), [({}, 1), ({"maxUnavailable": 2}, 2)])
+def test_a_stateful_set_replaces_one_pod_at_a_time_by_default(given, stored):
+    rolling = {**given, "partition": 1}
     spec = {"template": {}, "updateStrategy": {"rollingUpdate": rolling}}
     made = defaults.apply_defaults(
         kinds.get_by_qualified_name("apps/v1/StatefulSet"), freeze({"spec": spec})
     )
     assert made["spec"]["updateStrategy"] == {
         "type": "RollingUpdate",
-        "rollingUpdate": {"partition": 1},
+        "rollingUpdate": {"partition": 1, "maxUnavailable": stored},
     }

@@ -15,6 +15,7 @@ from kubelab.control_plane.controllers.serviceaccount.serviceaccounts_controller
     ServiceAccountController,
 )
 from tests.control_plane.apiserver.replay import DATA, Server, load, replay
+from tests.support.changes_in_1_37 import list_other_differences
 
 FILES = ("defaults", "errors", "patches", "lists_watches")
 # The patches were recorded without any workload controllers running.
@@ -35,7 +36,9 @@ def test_responses_match_recordings(name: str) -> None:
     known = [*known, *CHANGED.get(name, ())]
     server = Server(controllers=controllers_of(name))
     different = [
-        entry for entry, theirs, ours in replay(load(f"{name}.json"), server) if theirs != ours
+        entry
+        for entry, theirs, ours in replay(load(f"{name}.json"), server)
+        if list_other_differences(entry, theirs, ours)
     ]
     fresh = [entry for entry in different if entry not in known]
     mended = [entry for entry in known if entry not in different]

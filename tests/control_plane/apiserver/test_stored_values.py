@@ -83,7 +83,10 @@ def test_objects_that_releases_stored_are_unchanged():
             old, new = flatten(stored), flatten(etcd_keys.parse_value(key, encode(stored))[0])
             assert old.items() <= new.items(), (release, key)
             added |= {(release, *field) for field in new.items() - old.items()}
-    assert added == {("94d5b90", ".spec.serviceName", '""')}
+    # As in a real upgrade to 1.37, a StatefulSet gets its new default when it is read.
+    default = (".spec.updateStrategy.rollingUpdate.maxUnavailable", "1")
+    assert default in {row[1:] for row in added}
+    assert {row for row in added if row[1:] != default} == {("94d5b90", ".spec.serviceName", '""')}
 
 
 def test_an_object_that_is_older_than_a_rule_or_a_default_is_served_whole():

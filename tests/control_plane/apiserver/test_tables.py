@@ -14,6 +14,7 @@ from kubelab.control_plane.apiserver.handlers import response_forms
 from kubelab.control_plane.apiserver.tables import tables
 from kubelab.sim.kernel import EPOCH_NS, SECOND, format_timestamp
 from tests.control_plane.apiserver.replay import Server, load, replay
+from tests.support.changes_in_1_37 import list_other_differences
 
 UNEQUAL = (
     "ResourceQuota rq",  # Usage has not been counted yet.
@@ -34,7 +35,7 @@ def test_tables_match_recordings() -> None:
     """The exceptions are listed in UNEQUAL, which may only shrink."""
     server, different = Server(), []
     for entry, theirs, ours in replay(quiet(load("tables.json"), server), server):
-        if theirs != ours:
+        if list_other_differences(entry, theirs, ours):
             different.append(entry)
     fresh = [entry for entry in different if entry not in UNEQUAL]
     mended = [entry for entry in UNEQUAL if entry not in different]
@@ -162,3 +163,48 @@ def test_the_default_ingress_class_is_marked() -> None:
     obj = freeze({"metadata": made, "spec": {"controller": "k8s.io/ingress-nginx"}})
     kind = kinds.get_by_qualified_name("networking.k8s.io/v1/IngressClass")
     assert tables.convert_to_table(kind, obj, EPOCH_NS)["rows"][0]["cells"][0] == "nginx (default)"
+
+
+def test_only_the_newest_marked_storage_class_is_shown_as_the_default() -> None:
+    notes = {"storageclass.kubernetes.io/is-default-class": "true"}
+    created = {"a": EPOCH_NS, "b": EPOCH_NS + SECOND, "c": EPOCH_NS + SECOND}
+    items = [
+        {
+            "metadata": {
+                "name": name,
+                "annotations": notes,
+                "creationTimestamp": format_timestamp(ns),
+            }
+        }
+        for name, ns in created.items()
+    ]
+    kind = kinds.get_by_qualified_name("storage.k8s.io/v1/StorageClass")
+    table = tables.convert_to_table(kind, freeze({"metadata": {}, "items": items}), EPOCH_NS)
+    assert [row["cells"][0] for row in table["rows"]] == ["a", "b (default)", "c"]
+
+
+def test_a_definition_shows_its_scope_and_served_versions() -> None:
+    versions = [
+        {"name": "v2", "served": True},
+        {"name": "v1", "served": True, "storage": True},
+        {"name": "v0", "served": False},
+    ]
+    names, created = {"kind": "Cat", "shortNames": ["c", "ct"]}, format_timestamp(EPOCH_NS)
+    obj = {
+        "metadata": {"name": "cats.example.com", "creationTimestamp": created},
+        "spec": {"group": "example.com", "scope": "Cluster", "names": names, "versions": versions},
+        "status": {"conditions": [{"type": "Established", "status": "True"}]},
+    }
+    kind = kinds.get_by_qualified_name("apiextensions.k8s.io/v1/CustomResourceDefinition")
+    table = tables.convert_to_table(kind, freeze(obj), EPOCH_NS)
+    cells = zip(table["columnDefinitions"], table["rows"][0]["cells"], strict=True)
+    assert [(column["name"], column["priority"], cell) for column, cell in cells] == [
+        ("Name", 0, "cats.example.com"),
+        ("Scope", 0, "Cluster"),
+        ("Versions", 0, "v1(storage),v2"),
+        ("Created At", 0, created),
+        ("Group", 1, "example.com"),
+        ("Kind", 1, "Cat"),
+        ("ShortNames", 1, "c,ct"),
+        ("Established", 1, True),
+    ]

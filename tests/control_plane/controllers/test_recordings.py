@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests.control_plane.controllers.recorded import Scene, before, play, stories
+from tests.support.changes_in_1_37 import list_other_differences
 
 STORIES = stories()
 
@@ -20,5 +21,7 @@ def test_scenario_matches_its_recording_from_a_real_cluster(
     scene = Scene()
     for earlier in before(name):
         list(play(STORIES[earlier], scene))
-    different = [entry for entry, theirs, ours in play(STORIES[name], scene) if theirs != ours]
+    different = [
+        line for row in play(STORIES[name], scene) for line in list_other_differences(*row)
+    ]
     assert not different, f"not what a real cluster does: {different}"

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -161,6 +162,39 @@ def test_a_broken_revision_stops_at_the_first_pod() -> None:
     scene.server.kill("default/db-2")
     scene.run(60)
     assert scene.images() == {"db-0": "nginx:1", "db-1": "nginx:1", "db-2": "broken"}
+
+
+@pytest.mark.parametrize("policy", ["OrderedReady", "Parallel"])
+@pytest.mark.parametrize(
+    ("limit", "partition", "ordinals"),
+    [(2, 0, [3, 4]), ("70%", 0, [2, 3, 4]), ("10%", 0, [4]), (3, 4, [4])],
+)
+def test_an_update_deletes_up_to_max_unavailable_pods(
+    policy: str, limit: int | str, partition: int, ordinals: list[int]
+) -> None:
+    rolling = {"maxUnavailable": limit, "partition": partition}
+    strategy = {"type": "RollingUpdate", "rollingUpdate": rolling}
+    scene = Sets(5, podManagementPolicy=policy, updateStrategy=strategy)
+    scene.settle()
+    scene.change("statefulsets", "default/db", IMAGE, "nginx:2")
+    scene.run(5)
+    assert list_deleted(scene) == [f"db-{ordinal}" for ordinal in ordinals]
+    scene.settle()
+    assert list(scene.images().values()) == ["nginx:1"] * partition + ["nginx:2"] * (5 - partition)
+
+
+def test_a_parallel_update_first_replaces_a_pod_that_is_unavailable_anyway() -> None:
+    scene = Sets(podManagementPolicy="Parallel")
+    scene.settle()
+    scene.ready("default/db-0", ready=False)
+    scene.change("statefulsets", "default/db", IMAGE, "nginx:2")
+    scene.run(5)
+    assert list_deleted(scene) == ["db-0"]
+
+
+def list_deleted(scene: Sets) -> list[str]:
+    events = [text.split() for text in scene.events("db")]
+    return sorted({words[3] for words in events if words[0] == "SuccessfulDelete"})
 
 
 def test_below_the_partition_pods_keep_the_old_revision() -> None:

@@ -32,7 +32,7 @@ def test_a_quick_sample(name):
     ("name", "words"),
     [
         ("clean:0:app/resources", "no room for the requested"),
-        ("clean:0:app/autoscale", "300 s before it scales"),
+        ("clean:0:app/autoscale", "285 s before it scales"),
         ("clean:0:node/fill-memory", "before it clears the pressure condition"),
         ("clean:0:app/pause:app/image:app/replicas", "4 pods instead of 2"),
         ("crash-loop:0:node/drain", "node-3 is cordoned"),

@@ -30,15 +30,24 @@ def test_nothing_unrelated(id):
         assert reach.tell(cluster, action) == reach.tell_alone(action), action
 
 
+def start_before_scale_up():
+    """Return a cluster in which an autoscaler's next check asks for more pods than fit."""
+    cluster = reach.start_beside("app-autoscaling/no-room")
+    cluster.run(0.5)
+    cluster.kubectl("scale deployment web --replicas=1")
+    cluster.run(2)
+    return cluster
+
+
 @pytest.mark.parametrize(("cpu", "is_told"), [("0", False), ("100m", True)])
 def test_another_apps_lack_of_cpu_is_told_only_if_the_action_reserves_some(cpu, is_told):
-    cluster = reach.start_beside("app-autoscaling/no-room")
+    cluster = start_before_scale_up()
     apps, *_ = reach.tell(cluster, f"kubectl set resources deployment mine --requests=cpu={cpu}")
     assert (("Deployment", "default/web") in apps) == is_told
 
 
 def test_a_lack_of_cpu_is_told_if_the_action_keeps_a_job_from_making_room():
-    cluster = reach.start_beside("app-autoscaling/no-room")
+    cluster = start_before_scale_up()
     script = "sleep 8; until wget -q -T 2 -O- mine; do sleep 2; done"
     container = {"name": "wait", "image": "busybox", "command": ["sh", "-c", script]}
     container["resources"] = {"requests": {"cpu": "500m"}}

@@ -59,6 +59,8 @@ def masked(text: str) -> str:
         (r"Resource Version:\s+\d+", "Resource Version: <rv>"),
         (r"10\.244\.\d+\.\d+", "<podIP>"),
         (r"(?<=\s)\d+[smhd](\d+[smhd])?(?= |$|\))", "<age>"),
+        # A StatefulSet has this default in 1.37, in pkg/apis/apps/v1/defaults.go.
+        (r"^ +MaxUnavailable: +1\n", ""),
         (r" +", " "),
         (r"-{3,}", "---"),
     ):

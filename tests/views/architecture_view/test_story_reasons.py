@@ -17,13 +17,14 @@ def tell(scene, command):
 def test_a_read_from_python_does_not_use_up_a_step():
     c = prepare(app("web", cpu="90m")).fork()
     page = Page(c.show())
-    page.ask("type", kind="feed", text="kubectl autoscale deployment web --max=2")
+    command = "kubectl create cronjob tick --image=busybox --schedule='* * * * *' -- true"
+    page.ask("type", kind="feed", text=command)
     press(page, "step")
     view = page.live.view.owner
-    assert "before it first checks" in view.told
+    assert "for the next scheduled time" in view.told
     c.list("Pod")
     press(page, "step")
-    assert "before it first checks" not in view.told
+    assert "for the next scheduled time" not in view.told
 
 
 def test_a_command_keeps_its_quotes_and_each_disk_its_files():

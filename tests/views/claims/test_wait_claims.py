@@ -79,11 +79,11 @@ def test_the_pods_of_a_deleted_node_wait_for_garbage_collection():
     assert_tells(views.architecture(c), "pod garbage collector waits|DeletionByPodGC")
 
 
-def test_a_new_autoscaler_is_not_done_before_its_first_check():
+def test_a_new_autoscaler_reports_its_first_check_at_once():
     c = break_cluster("")
     c.kubectl("autoscale deployment shop --max=3")
     c.run(1)
-    assert "before it first checks" in get_sentence(views.architecture(c))
+    assert "shop cannot scale" in get_sentence(views.architecture(c))
 
 
 @pytest.mark.slow
@@ -202,7 +202,7 @@ def test_an_autoscaler_without_metrics_does_not_wait_to_scale():
     c.run(20)
     assert_tells(
         views.architecture(c).end(),
-        "checks the metrics|Stuck: HorizontalPodAutoscaler shop cannot|has no CPU request",
+        "no metrics returned|Stuck: HorizontalPodAutoscaler shop cannot|has no CPU request",
     )
 
 

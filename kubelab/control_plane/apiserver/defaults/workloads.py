@@ -16,7 +16,7 @@ from kubelab.control_plane.apiserver.defaults.helpers import (
     map_items,
     set_field,
 )
-from kubelab.sim.tree import EMPTY, Arr, Obj, freeze, get, memoize_by_identity, without
+from kubelab.sim.tree import EMPTY, Arr, Obj, freeze, memoize_by_identity
 
 MAX_INT32 = (1 << 31) - 1
 
@@ -106,9 +106,6 @@ def set_defaults_replica_set(spec: Any) -> Any:
 def set_defaults_stateful_set(spec: Any) -> Any:
     """Apply defaults to the spec of a StatefulSet."""
     spec = map_field(fill_unset(spec, STATEFUL_SET), "template", pods.set_defaults_pod_template)
-    if get(spec, "updateStrategy", "rollingUpdate", "maxUnavailable") is not None:
-        # The MaxUnavailableStatefulSet feature is off in 1.36, so the field is silently dropped.
-        spec = without(spec, ("updateStrategy", "rollingUpdate", "maxUnavailable"))
     spec = map_field(spec, "updateStrategy", _set_defaults_stateful_set_strategy)
     spec = map_field(spec, "ordinals", lambda held: fill_unset(held, Obj({"start": 0})))
     spec = map_field(
@@ -121,7 +118,7 @@ def _set_defaults_stateful_set_strategy(strategy: Any) -> Any:
     """Default the update strategy. One that specifies only its type gets no partition."""
     if strategy.get("type") and strategy.get("rollingUpdate") is None:
         return strategy
-    return _set_defaults_strategy(strategy, Obj({"partition": 0}))
+    return _set_defaults_strategy(strategy, Obj({"partition": 0, "maxUnavailable": 1}))
 
 
 def _set_defaults_claim_template(claim: Any) -> Any:

@@ -41,7 +41,7 @@ KINDS_WITHOUT_GENERATION = frozenset((
     "PersistentVolume", "PersistentVolumeClaim", "ResourceQuota", "LimitRange", "Service",
     "StorageClass", "CSINode", "CSIDriver", "CSIStorageCapacity", "VolumeAttachment",
     "RuntimeClass", "Role", "ClusterRole", "RoleBinding", "ClusterRoleBinding",
-    "ControllerRevision", "HorizontalPodAutoscaler", "CertificateSigningRequest", "ServiceCIDR",
+    "ControllerRevision", "CertificateSigningRequest", "ServiceCIDR",
     "IPAddress", "VolumeAttributesClass", "APIService", "ResourceClaim", "ResourceClaimTemplate",
     "ClusterTrustBundle", "PodCertificateRequest", "StorageVersionMigration",
 ))  # fmt: skip

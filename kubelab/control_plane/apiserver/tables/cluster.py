@@ -10,7 +10,7 @@ from typing import Any
 from kubelab.api.formats.durations import UNKNOWN
 from kubelab.api.formats.durations import format_age as since
 from kubelab.api.helpers.status_conditions import get_condition, is_ready
-from kubelab.api.objects import Obj, annotations_of, get, labels_of, name_of
+from kubelab.api.objects import Obj, get, labels_of, name_of
 from kubelab.control_plane.apiserver.tables.cells import NONE, UNSET, format_age
 
 MODES = {
@@ -170,14 +170,27 @@ def _print_persistent_volume_claim(obj: Obj, now_ns: int) -> list[Any]:
     ]
 
 
-def _format_class_name(obj: Obj) -> str:
-    is_default = annotations_of(obj).get("storageclass.kubernetes.io/is-default-class") == "true"
-    return f"{name_of(obj)} (default)" if is_default else name_of(obj)
+def _print_definition(obj: Obj, now_ns: int) -> list[Any]:
+    versions = [
+        version["name"] + ("(storage)" if version.get("storage") else "")
+        for version in _get_spec_field(obj, "versions", default=())
+        if version.get("served")
+    ]
+    return [
+        name_of(obj),
+        _get_spec_field(obj, "scope"),
+        ",".join(sorted(versions)),
+        get(obj, "metadata", "creationTimestamp"),
+        _get_spec_field(obj, "group"),
+        get(obj, "spec", "names", "kind", default=""),
+        ",".join(get(obj, "spec", "names", "shortNames", default=())),
+        get_condition(obj, "Established").get("status") == "True",
+    ]
 
 
 def _print_storage_class(obj: Obj, now_ns: int) -> list[Any]:
     return [
-        _format_class_name(obj),
+        name_of(obj),
         obj.get("provisioner"),
         obj.get("reclaimPolicy", "Delete"),
         obj.get("volumeBindingMode", "Immediate"),
@@ -300,6 +313,10 @@ ROWS: dict[str, tuple[str, Any]] = {
     "StorageClass": (
         "Name!, Provisioner, ReclaimPolicy, VolumeBindingMode, AllowVolumeExpansion, Age",
         _print_storage_class,
+    ),
+    "CustomResourceDefinition": (
+        "Name!, Scope, Versions, Created At@, Group+, Kind+, ShortNames+, Established?+",
+        _print_definition,
     ),
     "CSIDriver": (
         "Name!, AttachRequired?, PodInfoOnMount?, StorageCapacity?, TokenRequests, "

@@ -18,6 +18,7 @@ from typing import Any
 from kubelab.api import kinds
 from kubelab.api.formats import jsonpath
 from kubelab.api.formats.durations import format_age
+from kubelab.api.helpers.volumes import get_default_class
 from kubelab.api.kinds import CustomKind, Kind
 from kubelab.api.objects import NOTHING, Arr, Obj, get, name_of
 from kubelab.api.schema import openapi
@@ -75,9 +76,15 @@ def convert_to_table(
     items = body["items"] if is_list else [body]
     word = kind.kind if is_list else body.get("kind", kind.kind)
     columns, cells = _select_printer(word, kind, printer)
+    # Only a list shows which of several marked classes is the default, so one class has no mark.
+    is_class_list = is_list and kind.built_in_name == "StorageClass"
+    default_class = get_default_class(items) if is_class_list else None
     rows = []
     for item in items:
-        row = {"cells": Arr(cells(item, now_ns)), "object": _build_row_object(kind, item, include)}
+        values = cells(item, now_ns)
+        if item is default_class:
+            values[0] += " (default)"
+        row = {"cells": Arr(values), "object": _build_row_object(kind, item, include)}
         if word == "Pod" and get(item, "status", "phase") in COMPLETED:
             row["conditions"] = COMPLETED[item["status"]["phase"]]
         rows.append(Obj(row))

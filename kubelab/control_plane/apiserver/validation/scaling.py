@@ -35,8 +35,8 @@ def validate_horizontal_pod_autoscaler(obj: Obj) -> Errors:
     spec = obj.get("spec") or EMPTY
     low, high = spec.get("minReplicas"), spec.get("maxReplicas") or 0
     metrics = spec.get("metrics") or ()
-    if low is not None and low < 1:
-        yield invalid_value("spec.minReplicas", low, "must be greater than or equal to 1")
+    if low is not None and low < 0:
+        yield invalid_value("spec.minReplicas", low, formats.NOT_NEGATIVE)
     if high == 0:
         yield required("spec.maxReplicas", "must be set and greater than 0")
     elif high < 0:

@@ -262,6 +262,13 @@ def _validate_stateful_set_strategy(strategy: Any, field: str) -> Errors:
         return
     field = f"{field}.rollingUpdate"
     yield from validate_non_negative(rolling.get("partition"), f"{field}.partition")
+    unavailable, field = rolling.get("maxUnavailable"), f"{field}.maxUnavailable"
+    if unavailable is None:
+        return
+    yield from iter_invalid_errors(field, unavailable, formats.check_int_or_percent(unavailable))
+    if _get_int_or_percent_value(unavailable) == 0:
+        yield invalid_value(field, unavailable, "cannot be 0")
+    yield from iter_invalid_errors(field, unavailable, formats.check_max_100_percent(unavailable))
 
 
 def _with_claim_volumes(spec: Any) -> Any:

@@ -1,10 +1,12 @@
 """The HorizontalPodAutoscaler controller: scale workloads according to their metrics.
 
-Every 15 seconds, for each autoscaler, it reads the target's scale subresource, the pods' resource
-usage from the metrics API, and any other metrics from an adapter. It then updates the scale if a
-different replica count is needed. Scaling up is immediate. Scaling down uses the highest
-recommendation of the last five minutes, so that a brief lull does not remove pods. With several
-metrics, the highest proposal wins, and a metric that cannot be read prevents scaling down.
+It checks an autoscaler as soon as it is created or edited, and every 15 seconds. A check reads the
+target's scale subresource, the pods' resource usage from the metrics API, and any other metrics
+from an adapter. It then updates the scale if a different replica count is needed. Scaling up is
+immediate. Scaling down uses the highest recommendation of the last five minutes, so that a brief
+lull does not remove pods. With several metrics, the highest proposal wins, and a metric that cannot
+be read prevents scaling down. A target without replicas is scaled up only if the autoscaler itself
+scaled it to zero.
 
 Upstream: pkg/controller/podautoscaler/horizontal.go.
 """
@@ -16,6 +18,7 @@ from typing import Any
 
 from kubelab.api import kinds, quantity
 from kubelab.api.client.controller import Controller, subject_of
+from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import NOTHING, Obj, freeze, get, key_of, namespace_of, uid_of, with_
 from kubelab.api.rest import Response, build_url
 from kubelab.api.selectors import parse_labels
@@ -42,10 +45,13 @@ DEFINITION = "apiextensions.k8s.io/v1/CustomResourceDefinition"
 PERIOD_SECONDS = 15.0
 POD_METRICS_PATH = "/apis/metrics.k8s.io/v1beta1/namespaces/{}/pods"
 RESOURCE_METRIC_TYPES = ("Resource", "ContainerResource")
+# The types of metrics that have a value even if the target has no pods.
+PODLESS_METRIC_TYPES = ("Object", "External")
 EMPTY_METRICS_RESPONSE = Response(200, Obj(), Obj(items=NOTHING))
 
 Condition = tuple[Any, ...]
 BELOW_TARGET = "All metrics below target"
+BELOW_MINIMUM = "Current number of replicas below Spec.MinReplicas"
 
 
 class HorizontalController(Controller):
@@ -62,24 +68,27 @@ class HorizontalController(Controller):
         # Each autoscaler's recent recommendations and scale events, and its pod selector.
         self.steps: dict[str, ScalingHistory] = {}
         self.selectors: dict[str, str] = {}
+        # When each autoscaler's latest check began.
+        self.started_ns: dict[str, int] = {}
         self.scalers = self.watch(KIND, "on_scaler")
         self.pods = self.watch("v1/Pod")
         self.services = self.watch("apiregistration.k8s.io/v1/APIService")
 
     def on_scaler(self, old: Obj | None, new: Obj | None) -> None:
-        """Queue a new or changed autoscaler for the end of its sync period."""
+        """Queue an autoscaler that is new or whose spec has changed."""
         if new is None:
             self.steps.pop(key_of(old), None)
             self.selectors.pop(key_of(old), None)
+            self.started_ns.pop(key_of(old), None)
         elif old is None or old.get("spec") != new.get("spec"):
-            self.enqueue_after(key_of(new), PERIOD_SECONDS, background=True)
-            if not get(new, "status", "conditions"):
-                self._hold_until_check(new, Reason.FIRST_CHECK)
+            self.enqueue(key_of(new))
 
-    def _hold_until_check(self, scaler: Obj, reason: str) -> None:
+    def _schedule_next_check(self, scaler: Obj) -> None:
+        self.enqueue_after(key_of(scaler), PERIOD_SECONDS, background=True)
         until_ns, timer, _ = self.queue.delayed[key_of(scaler)]
+        subject = subject_of(scaler)
         self.process.hold(
-            subject_of(scaler), reason, until_ns=until_ns, timer=timer, controller=self.name
+            subject, Reason.NEXT_CHECK, until_ns=until_ns, timer=timer, controller=self.name
         )
 
     def sync(self, key: str) -> None:
@@ -87,8 +96,8 @@ class HorizontalController(Controller):
         scaler = self.scalers.get(key)
         if scaler is None:
             return
-        self.enqueue_after(key, PERIOD_SECONDS, background=True)
-        self._hold_until_check(scaler, Reason.NEXT_CHECK)
+        self.started_ns[key] = self.process.now
+        self._schedule_next_check(scaler)
         ref = scaler["spec"]["scaleTargetRef"]
         group = ref.get("apiVersion", "").rpartition("/")[0]
         kind = self._find_kind(group, ref["kind"])
@@ -132,7 +141,7 @@ class HorizontalController(Controller):
         min_replicas, max_replicas = spec.get("minReplicas", 1), spec["maxReplicas"]
         if key not in self.steps:
             self.steps[key] = ScalingHistory(((self.process.now, current),))
-        if current == 0 and min_replicas:
+        if current == 0 and not _can_scale_from_zero(scaler):
             text = "scaling is disabled since the replica count of the target is zero"
             self._note_reading(scaler, Reading(error=text))
             status = {"currentReplicas": 0, "desiredReplicas": 0, "currentMetrics": None}
@@ -147,16 +156,13 @@ class HorizontalController(Controller):
             reading = _read_bound(current, max_replicas, "TooManyReplicas")
             self._note_reading(scaler, reading)
             self._rescale(scaler, scale, path, reading, reason)
-        elif current < min_replicas:
-            reason = "Current number of replicas below Spec.MinReplicas"
+        elif 0 < current < min_replicas:
             reading = _read_bound(current, min_replicas, "TooFewReplicas")
             self._note_reading(scaler, reading)
-            self._rescale(scaler, scale, path, reading, reason)
+            self._rescale(scaler, scale, path, reading, BELOW_MINIMUM)
         elif not self._validate_selector(scaler, scale):
             return True
-        elif any(
-            metric.get("type") in RESOURCE_METRIC_TYPES for metric in spec.get("metrics") or NOTHING
-        ):
+        elif _has_metric(scaler, RESOURCE_METRIC_TYPES):
             query = Obj(labelSelector=get(scale, "status", "selector", default=""))
             metrics = POD_METRICS_PATH.format(namespace_of(scaler))
             self.request("GET", metrics, "on_resource_metrics", key, path, scale, query=query)
@@ -185,8 +191,8 @@ class HorizontalController(Controller):
         ]
         if len(overlapping) > 1 and selected:
             text = (
-                f"pods by selector {selector} are controlled by multiple HPAs: "
-                f"[{' '.join(overlapping)}]"
+                f"pods by selector {selector} are controlled by more than one HPA "
+                f"(e.g. [{' '.join(overlapping[:2])}])"
             )
             self._report_invalid_selector(
                 scaler, scale, "AmbiguousSelector", "AmbiguousSelector", text, text
@@ -339,11 +345,14 @@ class HorizontalController(Controller):
         desired, bound = stabilization.apply_scaling_limits(
             current, steady, limits, behavior, steps, now
         )
+        if current == 0 and desired < limits.least:
+            # A rate limit cannot keep the target below a minimum that was raised from zero.
+            desired, bound = limits.least, "TooFewReplicas"
         if why == "ScaleDownStabilized" and desired == current > limits.least:
             last_ns = max((ns for ns, size in steps.recommended if size >= current), default=now)
             due_ns = self.queue.delayed.get(key, (now,))[0]
             # A recommendation is recorded a moment after its check began.
-            delay_ns = (now - due_ns) % round(PERIOD_SECONDS * SECOND)
+            delay_ns = now - self.started_ns.get(key, now)
             end_ns = last_ns + seconds * SECOND - delay_ns
             # Without `behavior`, a recommendation still counts at the very end of the window.
             end_ns += 0 if behavior else 1
@@ -373,6 +382,8 @@ class HorizontalController(Controller):
         reason = BELOW_TARGET if best.size < current else ""
         if best.size > current:
             reason = f"{best.name} above target"
+        elif current == 0:
+            reason = BELOW_MINIMUM
         self._rescale(scaler, scale, path, reading, reason, status, active, bounded)
 
     def _rescale(
@@ -388,7 +399,7 @@ class HorizontalController(Controller):
         before, size = reading.current, reading.desired
         assert size is not None
         self.note(desired=size, current=before, why=reason)
-        if reading.metric and reading.proposed <= before < size:
+        if reading.metric and reading.proposed <= before < min(size, reading.stabilized):
             # An earlier recommendation still calls for more pods, although the metrics do not.
             name = DecisionReason.AUTOSCALE_STABILIZED
         elif reason == BELOW_TARGET:
@@ -444,7 +455,8 @@ class HorizontalController(Controller):
         text = f"the HPA controller was able to update the target scale to {size}"
         done = ("AbleToScale", "True", "SucceededRescale", text)
         status = {**facts, "lastScaleTime": self.process.timestamp}
-        self._update_status_if_needed(scaler, status, done, *told)
+        zero = NOT_SCALED_TO_ZERO if size else SCALED_TO_ZERO
+        self._update_status_if_needed(scaler, status, done, *told, zero)
         return True
 
     def _update_status_if_needed(
@@ -453,10 +465,25 @@ class HorizontalController(Controller):
         hpa_conditions = list(conditions.get_conditions(scaler))
         for new in new_conditions:
             hpa_conditions = _set_condition(hpa_conditions, new, self.process.timestamp)
+        if facts:
+            # As upstream, a check that cannot read the scale changes only the conditions.
+            generation = get(scaler, "metadata", "generation", default=0)
+            facts = {"observedGeneration": generation, **facts}
         before = scaler.get("status") or Obj()
         after = freeze({**before, **facts, "conditions": hpa_conditions})
         if after != before:
             self.update_status(with_(scaler, ("status",), after))
+
+
+def _has_metric(scaler: Obj, types: tuple[str, ...]) -> bool:
+    return any(metric.get("type") in types for metric in scaler["spec"].get("metrics") or NOTHING)
+
+
+def _can_scale_from_zero(scaler: Obj) -> bool:
+    """Check whether the autoscaler, and not a user, has scaled the target to zero."""
+    if get_condition(scaler, "ScaledToZero").get("status") != "True":
+        return False
+    return scaler["spec"].get("minReplicas", 1) > 0 or _has_metric(scaler, PODLESS_METRIC_TYPES)
 
 
 def _get_tolerance(scaler: Obj) -> Tolerance:
@@ -480,6 +507,18 @@ SUCCEEDED_GET_SCALE = (
     "True",
     "SucceededGetScale",
     "the HPA controller was able to get the target's current scale",
+)
+SCALED_TO_ZERO = (
+    "ScaledToZero",
+    "True",
+    "ScaledToZero",
+    "the HPA controller scaled the workload to zero",
+)
+NOT_SCALED_TO_ZERO = (
+    "ScaledToZero",
+    "False",
+    "NotScaledToZero",
+    "the HPA controller did not scale the workload to zero",
 )
 
 

@@ -24,6 +24,7 @@ from kubelab.api.objects import (
     uid_of,
     with_,
 )
+from kubelab.control_plane.controllers.deployment.rolling import resolve_int_or_percent
 from kubelab.control_plane.controllers.util import controller_history
 from kubelab.control_plane.controllers.util.pods import (
     get_ns_until_available,
@@ -67,6 +68,12 @@ def get_desired_ordinals(owner: Obj) -> range:
 def get_partition(owner: Obj) -> int:
     """Return the partition, below which pods keep the old revision."""
     return int(get(owner, "spec", "updateStrategy", "rollingUpdate", "partition", default=0))
+
+
+def get_max_unavailable(owner: Obj) -> int:
+    """Return how many pods may be unavailable during an update, which is at least one."""
+    value = get(owner, "spec", "updateStrategy", "rollingUpdate", "maxUnavailable")
+    return max(1, resolve_int_or_percent(value, owner["spec"].get("replicas", 1), up=False))
 
 
 def is_rolling(owner: Obj) -> bool:

@@ -3,11 +3,11 @@
 Each sync walks the ordinals in ascending order and takes the first step that is needed: create the
 claims, create the pod, or wait for it. With OrderedReady, nothing else happens until every lower
 pod is running and ready. Excess pods are then deleted, from the highest ordinal down. Finally, pods
-with an old revision are deleted from the highest ordinal down to the partition, and the first step
-recreates them. A terminating pod still holds its name, so it is not replaced until it is gone.
+with an old revision are deleted from the highest ordinal down to the partition, up to
+maxUnavailable at a time, and the first step recreates them. A terminating pod still holds its name,
+so it is not replaced until it is gone.
 
-Upstream: pkg/controller/statefulset/stateful_set_control.go. maxUnavailable, which is disabled by
-default, is not simulated.
+Upstream: pkg/controller/statefulset/stateful_set_control.go.
 """
 
 from __future__ import annotations
@@ -36,6 +36,7 @@ from kubelab.control_plane.controllers.statefulset.pods import (
     get_desired_ordinals,
     get_first_ordinal,
     get_identity_labels,
+    get_max_unavailable,
     get_ordinal,
     get_partition,
     get_pod_revision,
@@ -384,23 +385,35 @@ class StatefulSetController(PodOwners):
             self.recorder.event(owner, "Warning", f"Failed{verb}", failed)
 
     def _rolling_update(self, owner: Obj, pods_by_ordinal: dict[int, Obj], update: Obj) -> None:
-        """Delete the next pod with an old revision, once all higher ordinals are healthy."""
+        """Delete as many pods with an old revision as maxUnavailable allows, highest first."""
+        ordinals, now = get_desired_ordinals(owner), self.process.now
         lowest = get_first_ordinal(owner) + get_partition(owner)
-        for ordinal in reversed(get_desired_ordinals(owner)):
-            pod = pods_by_ordinal.get(ordinal)
-            if ordinal < lowest or pod is None:
-                return
-            if get_pod_revision(pod) != name_of(update) and not is_terminating(pod):
+        pods = [pods_by_ordinal[one] for one in reversed(ordinals) if one in pods_by_ordinal]
+        unavailable = [pod for pod in pods if not is_healthy(owner, pod, now)]
+        limit = get_max_unavailable(owner)
+        budget = limit - len(unavailable) - (len(ordinals) - len(pods))
+        is_held = False
+        for pod in pods:
+            is_leaving = is_terminating(pod) or is_terminal(pod)
+            if get_ordinal(pod) < lowest or get_pod_revision(pod) == name_of(update) or is_leaving:
+                continue
+            if not is_healthy(owner, pod, now):
+                # Only a Parallel set gets here with such a pod, whose deletion disrupts nothing.
+                self.note(updates=True)
+                self._delete_pod(pod, "delete-unavailable-stateful-pod")
+            elif budget > 0:
+                budget -= 1
                 self.note(updates=True)
                 self._delete_pod(pod, "delete-old-stateful-pod")
-                return
-            if not is_healthy(owner, pod, self.process.now):
-                if is_parallel(owner) and not is_running_and_ready(pod):
-                    if any(
-                        get_pod_revision(one) != name_of(update) for one in pods_by_ordinal.values()
-                    ):
-                        self.hold(Reason.ORDERED, on=subject_of(pod))
-                return
+            else:
+                is_held = True
+        unready = [pod for pod in unavailable if not is_running_and_ready(pod)]
+        if is_held and unready:
+            on, least = subject_of(unready[0]), len(ordinals) - limit
+            if limit == 1:
+                self.hold(Reason.ORDERED, on=on)
+            else:
+                self.hold(Reason.MAX_UNAVAILABLE, on=on, least=least, surge=0, unavailable=limit)
 
     def calculate_status(self, owner: Obj, pods: list[Obj], current: str, update: str) -> Obj:
         """Calculate the status from the current pods."""

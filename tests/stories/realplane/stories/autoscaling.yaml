@@ -1,4 +1,7 @@
 about: An autoscaler reads memory metrics, scales up and says what it could not read
+accept:
+  'describe hpa custom .*only (real .*\(x2 over|kubelab .*\(x3 over)|v1\.autoscaling/cli .*(annotations: real "\(nothing\)"|currentReplicas: real 0, kubelab 2)': 1.37 checks a new HPA at once (enqueueHPA in pkg/controller/podautoscaler/horizontal.go)
+  'conditions: only kubelab .*"NotScaledToZero"': 1.37 sets this condition whenever it scales (HPAScaleToZero, pkg/controller/podautoscaler/horizontal.go)
 steps:
 - create:
     apiVersion: apps/v1

@@ -266,6 +266,9 @@ def _describe_stateful_set(session: Session, page: PrefixWriter, obj: Obj, event
     partition = _get_spec_field(obj, "updateStrategy", "rollingUpdate", "partition")
     if partition is not None:
         page.write(1, f"Partition:\t{partition}")
+        unavailable = _get_spec_field(obj, "updateStrategy", "rollingUpdate", "maxUnavailable")
+        if unavailable is not None:
+            page.write(1, f"MaxUnavailable:\t{unavailable}")
     retention = _get_spec_field(obj, "persistentVolumeClaimRetentionPolicy")
     if retention:
         page.write(0, "Persistent Volume Claim Retention Policy:")

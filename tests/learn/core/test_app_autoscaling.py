@@ -12,7 +12,7 @@ def test_the_picture_shows_the_calculation_and_the_maximum_ends_the_growth():
     page, headlines = take_page("app-autoscaling/grow")
     assert_in_order(headlines, "113%", "The Deployment controller", "The scheduler")
     picture = page.live.view.picture().svg()
-    assert "45% / 50%" in picture and picture.count(">CPU ") == 3
+    assert "40% / 50%" in picture and picture.count(">CPU ") == 3
     follow_suggestion(page)
     assert_in_order([press_end(page)], "5 pods", "maximum")
 

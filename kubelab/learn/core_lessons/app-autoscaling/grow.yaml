@@ -1,6 +1,6 @@
 kind: Question
 title: What if I add an autoscaler to a busy app?
-ask: web's only pod uses about 130% of its CPU request, and the target is 50%. How many pods will web get?
+ask: web's only pod uses about 120% of its CPU request, and the target is 50%. How many pods will web get?
 files: [hpa.yaml]
 start:
   nodes: 2
@@ -16,11 +16,11 @@ evidence:
 options:
 - say: Two pods in all.
   when: {shows: 'web +2/2'}
-  because: Two pods would each use about 65% of their request, which is still above the target.
+  because: Two pods would each use about 60% of their request, which is still above the target.
 # Clients arrive at random, so a single measurement can call for a fourth pod.
 - say: Three or four pods.
   when: {shows: 'web +(3/3|4/4)'}
-  because: Three pods share the work at about 43% each. That is the smallest number that meets the target.
+  because: Three pods share the work at about 40% each. That is the smallest number that meets the target.
 - say: Five pods, the maximum.
   when: {shows: 'web +5/5'}
   because: The maximum is only a bound. The controller calculates how many pods the load needs.

@@ -209,3 +209,26 @@ def test_ctrl_c_in_a_terminal_view_is_replayed_where_it_was_pressed(open_task, l
         terminal.handle(message)
     assert "^C" in terminal.screen
     assert check_agreement(task, open_task) == is_solved
+
+
+@pytest.mark.parametrize(
+    ("lines", "is_solved"),
+    [
+        ([f"kubectl exec deploy/till -- sleep 60; {SOLVE}"], False),
+        # With a TTY, Ctrl-C goes to the remote program, and the local shell continues.
+        ([f"kubectl exec -it deploy/till -- sleep 60; {SOLVE}"], True),
+        ([f"ssh -t node-1 sleep 60; sleep 1; {SOLVE}"], True),
+    ],
+)
+def test_ctrl_c_in_a_remote_command_is_replayed_with_the_same_mark(lines, is_solved):
+    task = learn.practice(ID)
+    type_line(task, SCALE.format(4))
+    terminal, tick = views.terminal(task.cluster), {"type": "tick", "seconds": 1}
+    for line in lines:
+        terminal.handle({"type": "line", "text": line})
+        terminal.handle(tick)
+    for message in [*[tick] * 4, {"type": "interrupt"}, *[tick] * 3]:
+        terminal.handle(message)
+    terminal.handle({"type": "line", "text": "true"})
+    assert "^C" in terminal.screen
+    assert check_agreement(task, learn.practice) == is_solved

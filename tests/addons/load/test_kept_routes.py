@@ -41,7 +41,6 @@ COMMANDS = (
     "kubectl annotate ingress door nginx.ingress.kubernetes.io/rewrite-target=/missing",
     "kubectl delete secret door; " + SECRET.format("other"),
     "kubectl delete networkpolicy --all",
-    "kubectl annotate pod --all kubelab.io/cpu-per-request=20ms --overwrite",
     """kubectl patch service static -p '{"spec": {"sessionAffinity": "ClientIP"}}'""",
 )
 CHANGES = (

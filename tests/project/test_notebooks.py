@@ -67,10 +67,10 @@ def test_a_notebook_gives_its_outputs_verdicts_and_deck(name, tmp_path, monkeypa
         assert pictures and not outdated, f"run python -m tests.support.make_outputs {name}"
 
 
-def test_the_source_files_that_notebooks_name_exist():
+def test_no_notebook_names_a_source_file_that_a_learner_lacks():
     texts = [path.read_text("utf-8") for path in list_notebooks()]
-    paths = [path for text in texts for path in re.findall(r"`(kubelab/[\w/]+\.py)`", text)]
-    assert paths and [path for path in paths if not (ROOT / path).is_file()] == []
+    paths = [path for text in texts for path in re.findall(r"`(kubelab/[\w/]+(?:\.py|/))`", text)]
+    assert texts and paths == []
 
 
 def test_every_exercise_has_the_tag_that_gets_its_solution_run():

@@ -18,6 +18,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from functools import cmp_to_key
+from typing import NamedTuple
 
 from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import NOTHING, Obj, get, uid_of
@@ -26,6 +27,16 @@ from kubelab.sim.kernel import parse_timestamp
 
 DELETION_COST = "controller.kubernetes.io/pod-deletion-cost"
 PHASES = {"Pending": 0, "Unknown": 1, "Running": 2}
+
+
+class _Candidate(NamedTuple):
+    """What the rules compare about a pod. `ready_ns` is 0 unless it is ready."""
+
+    pod: Obj
+    rank: tuple[int, ...]
+    ready_ns: int
+    restarts: int
+    created_ns: int
 
 
 def sort_for_deletion(pods: Iterable[Obj], peers: Iterable[Obj], now_ns: int) -> list[Obj]:
@@ -39,21 +50,28 @@ def sort_for_deletion(pods: Iterable[Obj], peers: Iterable[Obj], now_ns: int) ->
         node = get(peer, "spec", "nodeName", default="")
         pods_per_node[node] = pods_per_node.get(node, 0) + 1
 
-    def compare(a: Obj, b: Obj) -> int:
-        ranks = _get_deletion_rank(a, pods_per_node), _get_deletion_rank(b, pods_per_node)
-        if ranks[0] != ranks[1]:
-            return -1 if ranks[0] < ranks[1] else 1
-        if is_ready(a) and is_ready(b):
-            since = get_ready_since_ns(a), get_ready_since_ns(b)
-            if since[0] != since[1]:
-                return _compare_ages(a, b, since, now_ns)
-        restarts = get_highest_restart_count(b) - get_highest_restart_count(a)
-        if restarts:
-            return restarts
-        created = tuple(parse_timestamp(pod["metadata"]["creationTimestamp"]) for pod in (a, b))
-        return _compare_ages(a, b, created, now_ns) if created[0] != created[1] else 0
+    def compare(a: _Candidate, b: _Candidate) -> int:
+        if a.rank != b.rank:
+            return -1 if a.rank < b.rank else 1
+        if a.ready_ns != b.ready_ns:
+            return _compare_ages(a.pod, b.pod, (a.ready_ns, b.ready_ns), now_ns)
+        if a.restarts != b.restarts:
+            return b.restarts - a.restarts
+        if a.created_ns != b.created_ns:
+            return _compare_ages(a.pod, b.pod, (a.created_ns, b.created_ns), now_ns)
+        return 0
 
-    return sorted(pods, key=cmp_to_key(compare))
+    candidates = [
+        _Candidate(
+            pod,
+            _get_deletion_rank(pod, pods_per_node),
+            get_ready_since_ns(pod) if is_ready(pod) else 0,
+            get_highest_restart_count(pod),
+            parse_timestamp(pod["metadata"]["creationTimestamp"]),
+        )
+        for pod in pods
+    ]
+    return [one.pod for one in sorted(candidates, key=cmp_to_key(compare))]
 
 
 def _get_deletion_rank(pod: Obj, pods_per_node: dict[str, int]) -> tuple[int, ...]:

@@ -49,6 +49,10 @@ class CpuClaim(NamedTuple):
     weight: float
 
 
+# By ID: the cores that a container wants apart from its requests, its most cores, and its weight.
+type ConstantClaims = dict[str, tuple[float, float, float]]
+
+
 def fair_share(own: CpuClaim, others: Iterable[CpuClaim], cores: float) -> float:
     """Return the cores that one claim gets under weighted max-min fairness."""
     claims = sorted(others, key=lambda claim: claim.demand / claim.weight)
@@ -172,22 +176,23 @@ def available_cores(
     container: Container,
     neighbors: Iterable[Container],
     now: float,
-    constant: dict[str, float] | None = None,
+    constant: ConstantClaims | None = None,
 ) -> float:
     """Return the cores that a container can get, given what the others on its node want.
 
-    `constant` collects what each container wants apart from its requests, by ID. A caller may pass
+    `constant` collects the parts of each claim that do not depend on requests. A caller may pass
     it again for as long as no program has run.
     """
     claims, constant = [], {} if constant is None else constant
     for other in neighbors:
         if other is container or not other.running:
             continue
-        if (own_demand := constant.get(other.id)) is None:
+        if (known := constant.get(other.id)) is None:
             own_demand = resource_usage.declared_cores(other) + resource_usage.busy_threads(other)
-            constant[other.id] = own_demand
+            known = constant[other.id] = own_demand, max_cores(other), _get_cpu_weight(other)
+        own_demand, most, weight = known
         if demand := own_demand + _request_demand(other, now):
-            claims.append(CpuClaim(min(demand, max_cores(other)), _get_cpu_weight(other)))
+            claims.append(CpuClaim(min(demand, most), weight))
     own = CpuClaim(max_cores(container), _get_cpu_weight(container))
     return max(MIN_CORES, fair_share(own, claims, container.config.cpu.node_cores))
 
@@ -196,7 +201,7 @@ def get_cpu_queue(
     container: Container,
     neighbors: Iterable[Container],
     now: float,
-    constant: dict[str, float] | None = None,
+    constant: ConstantClaims | None = None,
 ) -> CpuQueue:
     """Return a container's queue, with its share of the CPU brought up to date."""
     if container.queue is None:

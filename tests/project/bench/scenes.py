@@ -66,6 +66,9 @@ class Page:
     def type(self, line):
         self.ask("type", kind="feed", text=line)
 
+    def use(self, name, value="", **content):
+        self.ask("control", name=name, value=value, **content)
+
     def visit_tabs(self):
         for tab in TABS:
             self.ask("tab", name=tab)
@@ -289,9 +292,90 @@ def loop():
             page.type(LOOK)
 
 
+def patch_template(c, **template):
+    patch = json.dumps({"spec": {"template": template}})
+    c.kubectl(f"patch deployment web -p '{patch}'")
+
+
+def start_app(count, image="nginx", port=80):
+    """Return a cluster with a client, and a Service in front of some pods."""
+    c = create_warm_cluster(3 if count < 100 else 5)
+    c.kubectl("run client --image=busybox -- sleep infinity")
+    c.kubectl(f"create deployment web --image={image} --replicas=0")
+    c.kubectl("set resources deployment web --requests=cpu=20m")
+    patch_template(c, metadata={"annotations": {"kubelab.io/cpu-per-request": "5ms"}})
+    c.kubectl(f"expose deployment web --port=80 --target-port={port}")
+    c.kubectl(f"scale deployment web --replicas={count}")
+    c.settle(timeout=3000)
+    c.show().picture()
+    return c
+
+
+def previews(count="3"):
+    """Break a link and try its remedy, preview two edits, and open etcd after a rollout."""
+    from kubelab import views
+
+    c = start_app(int(count))
+    broken = c.fork()
+    page = Page(broken.show())
+    page.type("kubectl set selector service web app=wbe")
+    with row("End at a broken link"):
+        page.ask("finish")
+    with row("diagnose"):
+        str(broken.diagnose("service/web"))
+    with row("remedy for a selector"):
+        page.use("mend")
+    corefile = c.get("configmap/coredns", namespace="kube-system")["data"]["Corefile"]
+    page = Page(views.dns(c.fork(), "web", pod="client"))
+    with row("preview a Corefile"):
+        page.use("edit-corefile", {"text": corefile.replace("cache 30", "cache 10")})
+    page = Page(views.kubelet(c.fork(), c.list("Pod", "default", "app=web")[0]["metadata"]["name"]))
+    with row("preview a command"):
+        page.use("command", "sleep 999")
+    broken = c.fork()
+    broken.kubectl("create configmap settings")
+    container = {"name": "nginx", "envFrom": [{"configMapRef": {"name": "setings"}}]}
+    patch_template(broken, spec={"containers": [container]})
+    page = Page(broken.show())
+    page.ask("finish")
+    with row("remedy for a pod template"):
+        page.use("mend")
+    with row("rollout"):
+        c.kubectl("set image deployment/web nginx=nginx:1.27")
+        c.settle(timeout=3000)
+    with row("open etcd"):
+        Page(views.etcd(c))
+
+
+def autoscaler(count="3"):
+    """Open the load view on an autoscaler at its target, and preview a lower and a higher one."""
+    from kubelab import views
+
+    c = start_app(int(count), "kubelab/http:1", 8080)
+    c.load.start("http://web/", rps=2 * int(count))
+    c.kubectl(f"autoscale deployment web --cpu=50% --max={int(count) + 2}")
+    c.run(45)
+    with row("open the load view"):
+        page = Page(views.load(c))
+    for name, target in (("lower", "20"), ("higher", "90")):
+        with row(f"preview a {name} target"):
+            page.use("target", target)
+
+
 SCENES = {
     scene.__name__: scene
-    for scene in (start, sandbox, lesson, project, reopen, pods, cronjob, loop)
+    for scene in (
+        start,
+        sandbox,
+        lesson,
+        project,
+        reopen,
+        pods,
+        cronjob,
+        loop,
+        previews,
+        autoscaler,
+    )
 }
 
 

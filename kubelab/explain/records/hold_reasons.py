@@ -140,7 +140,7 @@ HOLD_REASONS: dict[str, HoldReason] = {
         "{subject} keeps its remaining old pods",
         "for new pods to become available",
         telling=Telling.ALWAYS,
-        because="{least} must be available (maxUnavailable is {unavailable}, maxSurge is {surge})",
+        because="{least} must be available ({limits})",
     ),
     # On an old pod.
     Reason.RECREATE: HoldReason(

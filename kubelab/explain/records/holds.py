@@ -86,6 +86,11 @@ def fill_hold_text(template: str, hold: Hold) -> str:
     }
     if hold.reason == Reason.GRACE_PERIOD:
         names["survival"] = describe_survival(hold.values)
+    elif hold.reason == Reason.MAX_UNAVAILABLE:
+        names["limits"] = f"maxUnavailable is {hold.values['unavailable']}"
+        # A StatefulSet has no maxSurge.
+        if "surge" in hold.values:
+            names["limits"] += f", maxSurge is {hold.values['surge']}"
     elif hold.reason == Reason.CANNOT_START:
         error = unwrap_start_error(str(hold.values.get("message", "")))
         names["message"] = error.removesuffix(": unknown")

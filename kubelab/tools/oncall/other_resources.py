@@ -14,6 +14,8 @@ from kubelab.tools.oncall.case import Case, format_about, format_name
 
 # The conditions that are False on a healthy object.
 NEGATIVE_CONDITIONS = ("ScalingLimited", "Degraded", "Stalled", "Failed", "Denied", "Dangling")
+# The conditions that a healthy object can have with either status.
+NEUTRAL_CONDITIONS = ("ScaledToZero",)
 NODE_STATES: dict[str, str] = {Reason.UNDER_PRESSURE: "Pressure", Reason.CORDONED: "Cordoned"}
 CLAIM_STATES: dict[str, str] = {
     Reason.LOST: "Lost",
@@ -107,6 +109,7 @@ def diagnose_generic(case: Case, obj: Obj) -> Answer:
         for group in groups
         for row in get(group, "conditions", default=())
         if isinstance(row, dict)
+        and row.get("type") not in NEUTRAL_CONDITIONS
         and row.get("status")
         not in ("False" if row.get("type") in NEGATIVE_CONDITIONS else "True", None)
     )

@@ -214,6 +214,32 @@ def test_a_running_init_container_is_named_instead_of_a_started_sidecar(web):
     assert "until its init container wait has finished" in text and "-c wait" in text
 
 
+def test_a_stuck_stateful_set_names_its_only_limit(web):
+    labels, containers = {"app": "db"}, [{"name": "db", "image": "nginx"}]
+    spec = {
+        "replicas": 3,
+        "podManagementPolicy": "Parallel",
+        "updateStrategy": {"rollingUpdate": {"maxUnavailable": 2}},
+        "selector": {"matchLabels": labels},
+        "template": {"metadata": {"labels": labels}, "spec": {"containers": containers}},
+    }
+    web.apply(
+        {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db"}, "spec": spec}
+    )
+    web.run(20)
+    web.kubectl("set image statefulset/db db=nginx:nope")
+    web.run(20)
+    assert "1 must be available (maxUnavailable is 2)" in str(web.diagnose("statefulset/db"))
+
+
+def test_an_autoscaler_that_has_scaled_is_healthy(web):
+    web.kubectl("autoscale deployment web --max=5 --cpu=100m")
+    web.kubectl("annotate pod --all kubelab.io/usage-cpu=150m")
+    web.run(90)
+    assert "NotScaledToZero" in str(web.kubectl("describe hpa web"))
+    assert web.diagnose("hpa/web").state == "Healthy"
+
+
 def test_an_autoscaler_needs_attention_only_at_its_limit(web):
     web.kubectl("autoscale deployment web --max=2")
     web.run(60)

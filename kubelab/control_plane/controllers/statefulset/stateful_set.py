@@ -413,7 +413,7 @@ class StatefulSetController(PodOwners):
             if limit == 1:
                 self.hold(Reason.ORDERED, on=on)
             else:
-                self.hold(Reason.MAX_UNAVAILABLE, on=on, least=least, surge=0, unavailable=limit)
+                self.hold(Reason.MAX_UNAVAILABLE, on=on, least=least, unavailable=limit)
 
     def calculate_status(self, owner: Obj, pods: list[Obj], current: str, update: str) -> Obj:
         """Calculate the status from the current pods."""

@@ -23,8 +23,8 @@ checks:
   kubectl: get pvc probe -o jsonpath={.spec.storageClassName}
   says: $class
 - that: no more than one StorageClass is marked as the default
-  kubectl: get storageclass --no-headers
-  lacks: \(default\).*\(default\)
+  kubectl: get storageclass -o jsonpath='{.items[*].metadata.annotations.storageclass\.kubernetes\.io/is-default-class}'
+  lacks: \btrue\b.*\btrue\b
 - that: a volume of class $class can be provisioned and expanded
   after: |
     kubectl apply -f - <<EOF

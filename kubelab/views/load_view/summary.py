@@ -45,12 +45,16 @@ def _summarize_requests(data: Frame) -> Caption:
     if not totals["errors"]:
         return Caption(f"The load completed {requests} in {period}, without an error", age)
     title = f"{totals['errors']:,} of {requests} failed in {period}"
-    if data["latest"]["errors"]["value"] and not age:
-        return Caption(title, "Requests are still failing.")
+    if _is_failing(data):
+        return Caption(title, "Requests are still failing.", True)
     last = f"The last failure was at {format_elapsed_time(totals['last_error'])}."
     # Errors also stop when a load sends nothing, so the count tells a recovery from that.
     latest = plural(data["latest"]["requests"]["value"], "request")
     return Caption(title, f"{last} {age or f'The load completed {latest} in the latest second.'}")
+
+
+def _is_failing(data: Frame) -> bool:
+    return bool(data["columns"] and data["latest"]["errors"]["value"] and "age" not in data)
 
 
 def _format_seconds(seconds: float) -> str:
@@ -68,7 +72,8 @@ def _summarize_autoscaler(data: Frame) -> Caption:
     if last["desired"] is None:
         why = _join(iter([to_upper(last["sentence"]), *_iter_requests(data)]))
         return Caption(f"The autoscaler cannot scale {app}", why, True)
-    return Caption(f"The autoscaler {_describe_sizes(scaler)}", _join(_iter_facts(data)))
+    title = f"The autoscaler {_describe_sizes(scaler)}"
+    return Caption(title, _join(_iter_facts(data)), _is_failing(data))
 
 
 def _join(sentences: Iterator[str]) -> str:

@@ -190,3 +190,15 @@ def test_a_class_gets_the_whole_calculation_in_large_type(held):
     calculation = picture.piece("calculation")
     assert 'font-size="17"' in calculation.body and "…" not in calculation.body
     assert picture.height <= HEIGHT
+
+
+@pytest.mark.parametrize("has_autoscaler", [False, True])
+def test_a_broken_link_is_named_while_the_requests_fail(has_autoscaler):
+    c = deploy(fork_settled(nodes=2), request="100m")
+    c.load.start(URL, rps=2)
+    if has_autoscaler:
+        c.kubectl("autoscale deployment web --cpu=50% --max=3")
+    c.run(30)
+    c.kubectl("set selector service web app=wbe")
+    c.run(400)
+    assert "app=wbe" in get_headline(views.load(c))

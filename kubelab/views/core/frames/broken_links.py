@@ -31,6 +31,11 @@ def find_link_ending(view: View) -> Ending | None:
     has_opened = view.is_present and not view.position.is_stepping
     if not (has_opened or moves.shows_outcome(view)):
         return None
+    if not (view.kind.component or view.player.stepper.tells_story):
+        result = view.kind.words(view.frame).result
+        # If all is well in the picture, it is not worth running a fork to find the ending.
+        if result and not result.is_failure:
+            return None
     story = get_story(view.cluster, view.cursor.event)
     last = next(reversed(story.list_chapters(view.cluster)), None)
     if not (last and last.kind == ENDING and last.ending and last.ending.miss):

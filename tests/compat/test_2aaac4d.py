@@ -27,6 +27,9 @@ TASKS, VISITS, BROWSER = (
 )
 HAND_INS = {path.stem: path for path in sorted((GRADING / "hand-ins").iterdir())}
 SEEDS = {"ada": 7, "bob": 3}
+# Kubernetes 1.37 checks an edited autoscaler at once, so this pod is created at another moment.
+# No recorded command names it.
+RENAMED = {"web-85857f986-2b5kc": "web-85857f986-gnmtx"}
 
 
 @pytest.fixture(autouse=True)
@@ -53,7 +56,8 @@ def test_the_hand_ins_keep_their_marks(folder, capsys):
 
 def check_task(owner, name):
     task, expected = learn.challenge(name), TASKS[owner][name]
-    assert describe_cluster(task.cluster) == (expected["time"], expected["pods"])
+    pods = {RENAMED.get(pod, pod): node for pod, node in expected["pods"].items()}
+    assert describe_cluster(task.cluster) == (expected["time"], pods)
     state = task.get_state()
     assert (state["texts"], bool(state["solved"])) == (expected["files"], bool(expected["solved"]))
     return task

@@ -32,10 +32,10 @@ def seen(c: Cluster) -> list[list[Row]]:
     return found
 
 
-def five(network: str, initialized: Any, ready: Any, containers: Any = None) -> list[Row]:
+def five(network: Any, initialized: Any, ready: Any, containers: Any = None) -> list[Row]:
     """Build the five conditions that the kubelet reports."""
     return [
-        ("PodReadyToStartContainers", network, None, None),
+        ("PodReadyToStartContainers", *network),
         ("Initialized", *initialized),
         ("Ready", *ready),
         ("ContainersReady", *(containers or ready)),
@@ -44,6 +44,8 @@ def five(network: str, initialized: Any, ready: Any, containers: Any = None) -> 
 
 
 TRUE = ("True", None, None)
+NO_SANDBOX = ("False", "PodSandboxNotReady", "no pod sandbox exists")
+STOPPED = ("False", "PodSandboxNotReady", "pod sandbox is not ready")
 
 
 def test_conditions_progress_from_sandbox_to_ready() -> None:
@@ -51,9 +53,9 @@ def test_conditions_progress_from_sandbox_to_ready() -> None:
     c.apply(pod("web"))
     c.settle()
     assert seen(c)[-3:] == [
-        five("False", TRUE, ("False", *UNREADY)),
-        five("True", TRUE, ("False", *UNREADY)),
-        five("True", TRUE, TRUE),
+        five(NO_SANDBOX, TRUE, ("False", *UNREADY)),
+        five(TRUE, TRUE, ("False", *UNREADY)),
+        five(TRUE, TRUE, TRUE),
     ]
 
 
@@ -68,7 +70,7 @@ def test_initialized_is_false_until_all_init_containers_finish() -> None:
         "containers with incomplete status: [b]",
         None,
     ]
-    assert rows(status(c, "web")) == five("True", TRUE, TRUE)
+    assert rows(status(c, "web")) == five(TRUE, TRUE, TRUE)
 
 
 def test_finished_pod_has_reason_pod_completed_or_pod_failed() -> None:
@@ -77,8 +79,8 @@ def test_finished_pod_has_reason_pod_completed_or_pod_failed() -> None:
     c.apply(pod("bad", {"image": "kubelab/crash:1"}, restartPolicy="Never"))
     c.run(20)
     done = ("False", "PodCompleted", None)
-    assert rows(status(c, "good")) == five("False", ("True", "PodCompleted", None), done)
-    assert rows(status(c, "bad")) == five("False", TRUE, ("False", "PodFailed", None))
+    assert rows(status(c, "good")) == five(STOPPED, ("True", "PodCompleted", None), done)
+    assert rows(status(c, "bad")) == five(STOPPED, TRUE, ("False", "PodFailed", None))
 
 
 def test_readiness_gate_blocks_ready_but_not_containers_ready() -> None:
@@ -87,4 +89,4 @@ def test_readiness_gate_blocks_ready_but_not_containers_ready() -> None:
     c.settle()
     text = 'corresponding condition of pod readiness gate "x/y" does not exist.'
     closed = ("False", "ReadinessGatesNotReady", text)
-    assert rows(status(c, "web")) == five("True", TRUE, closed, TRUE)
+    assert rows(status(c, "web")) == five(TRUE, TRUE, closed, TRUE)

@@ -55,7 +55,7 @@ def cluster() -> Cluster:
         ("gadget.slot", "<string>\nENUM:\n    a\n    b\n    c\n    d\n    e\n\nDESCRIPTION:\n"),
         ("pod.spec.volumes.hostPath", 'enum: "", BlockDevice, CharDevice, Directory, ....\n'),
         ("pvc.spec.accessModes", "FIELD: accessModes <[]string>\n\n\nDESCRIPTION:\n"),
-        ("ingress.spec.rules", "http\t<HTTPIngressRuleValue>\n    <no description>\n"),
+        ("crd.spec.versions.schema.openAPIV3Schema", "$ref\t<string>\n    <no description>\n"),
     ],
 )
 def test_explain_shows_enum_values(cluster: Cluster, what: str, shown: str) -> None:

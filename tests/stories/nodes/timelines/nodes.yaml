@@ -110,9 +110,9 @@
       103  pod web: Running ready; c running
       109  node node-1: well
       109  Normal NodeReady node-1: 2 times
-      109  Normal NodeHasSufficientMemory node-1: 2 times
-      109  Normal NodeHasNoDiskPressure node-1: 2 times
-      109  Normal NodeHasSufficientPID node-1: 2 times
+      109  Normal NodeHasSufficientMemory node-1: Node node-1 status is now: NodeHasSufficientMemory
+      109  Normal NodeHasNoDiskPressure node-1: Node node-1 status is now: NodeHasNoDiskPressure
+      109  Normal NodeHasSufficientPID node-1: Node node-1 status is now: NodeHasSufficientPID
 
 - fact: A kubelet that restarts leaves its containers alone.
   nodes: 3
@@ -173,7 +173,7 @@
        49  Warning EvictionThresholdMet node-1: 5 times
        59  Warning EvictionThresholdMet node-1: 6 times
       359  node node-1: well
-      359  Normal NodeHasNoDiskPressure node-1: 2 times
+      359  Normal NodeHasNoDiskPressure node-1: Node node-1 status is now: NodeHasNoDiskPressure
 
 - fact: A node without process numbers ends pods, too.
   nodes: 3
@@ -193,7 +193,7 @@
        19  Warning EvictionThresholdMet node-1: 2 times
        29  Warning EvictionThresholdMet node-1: 3 times
       329  node node-1: well
-      329  Normal NodeHasSufficientPID node-1: 2 times
+      329  Normal NodeHasSufficientPID node-1: Node node-1 status is now: NodeHasSufficientPID
 
 - fact: A machine that is switched off in good order ends ordinary pods first, then critical ones.
   nodes: 3

@@ -162,7 +162,8 @@ def test_the_headline_follows_each_change_of_an_autoscaled_app():
     page.task.session.folder.write(page.task.item.solution_files)
     page.type("kubectl apply -f web/")
     page.type("load http://web/ 24")
-    page.type("skip 2m")
+    # The autoscaler must not be due to check within the ten seconds that the patch is given.
+    page.type("skip 125s")
     page.type('kubectl patch deployment web -p \'{"spec": {"replicas": null}}\'')
     assert "deletes 9 pods of web" in read_headline(page)[0]
     sizes = []

@@ -47,6 +47,20 @@ def test_an_access_limit_reports_extra_permissions(tmp_path, namespace, rule, ex
     assert failure is None if extra is None else extra in failure.saw
 
 
+@pytest.mark.parametrize(
+    ("binding", "extra"),
+    [
+        ("clusterrolebinding r --clusterrole=cluster-admin", "do anything in every namespace"),
+        ("rolebinding r --clusterrole=cluster-admin", "do anything in namespace default"),
+        ("clusterrolebinding r --clusterrole=view", "get bindings in every namespace"),
+    ],
+)
+def test_an_access_limit_says_where_a_permission_applies(tmp_path, binding, extra):
+    check = "{that: t, access: --as=ann, limit: get pods}"
+    failure = run_check(tmp_path, check, f"kubectl create {binding} --user=ann")
+    assert failure.saw == f"permission to {extra}"
+
+
 def test_cannot_fails_when_the_permission_is_granted(tmp_path):
     check = "{that: t, access: --as=ann, cannot: get pods/log}"
     assert run_check(tmp_path, check, "settle") is None

@@ -105,9 +105,20 @@ def require_limit(runner: Runner, start: Runner, subject: str, entries: Iterable
             patterns = (Permission(verb, resource, namespace) for verb, resource in pairs)
             if permission not in original and limit.isdisjoint(patterns):
                 command = f"kubectl auth can-i --list -n {namespace} {subject}"
-                saw = f"permission to {permission}"
+                saw = f"permission to {_describe_grant(runner, subject, permission)}"
                 wanted = "only the permissions that the task asks for"
                 raise build_failure(command, saw, wanted, Finding(saw, command))
+
+
+def _describe_grant(runner: Runner, subject: str, permission: Permission) -> str:
+    """Say what a permission allows, and whether the subject has it in every namespace."""
+    verb, resource, namespace, _ = permission
+    is_everywhere = all(
+        permission._replace(namespace=other) in _list_permissions(runner, subject, other)
+        for other in map(name_of, runner.cluster.moment().list("Namespace"))
+    )
+    action = "do anything" if (verb, resource) == ("*", "*.*") else f"{verb} {resource}"
+    return f"{action} in {'every namespace' if is_everywhere else f'namespace {namespace}'}"
 
 
 def _list_permissions(runner: Runner, subject: str, namespace: str) -> Iterator[Permission]:

@@ -56,7 +56,7 @@ ops-access/team:
   feedback:
     a Role named edit: '"edit" not found'
     ben is admin: create rolebindings
-    ben edits everywhere: in namespace default
+    ben edits everywhere: in every namespace
     an unused account: no serviceAccountName
     an account in default: no serviceaccount dashboard in the namespace sales
     only get: permission to list pods

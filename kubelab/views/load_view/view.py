@@ -172,7 +172,6 @@ def _list_load_controls(view: View, data: Frame) -> list[Control]:
     x, y = (12, 33) if view.width < STACK_BELOW else (76, 3)
     if not data["name"]:
         url = view.options["url"] or next(iter(data["urls"]), "")
-        command = join_command("load", url, FIRST_RPS)
         return [
             Control(
                 "url", "URL", "text", url, options=data["urls"], width=240, at=("clients", x, y)
@@ -180,7 +179,7 @@ def _list_load_controls(view: View, data: Frame) -> list[Control]:
             Control(
                 "start",
                 "Start",
-                run=command,
+                run=lambda _: _build_start_command(url),
                 seconds=PREVIEW_SECONDS,
                 style="primary",
                 width=70,
@@ -212,6 +211,12 @@ def _list_load_controls(view: View, data: Frame) -> list[Control]:
             )
         )
     return row
+
+
+def _build_start_command(url: str) -> str:
+    if not url:
+        raise Misuse("Enter a URL first, such as http://web/ for a Service named web.")
+    return join_command("load", url, FIRST_RPS)
 
 
 def apply_input(view: View, name: str, value: str) -> View:

@@ -248,3 +248,10 @@ def test_the_table_of_events_counts_those_that_it_leaves_out(spike):
     view = views.load(spike)
     *listed, last = view.state()["words"].tables[-1].rows
     assert last == ("", f"and {len(view.frame['markers']) - len(listed)} other events")
+
+
+def test_start_without_a_url_asks_for_one():
+    c = Cluster(nodes=1)
+    with pytest.raises(Misuse, match="Enter a URL first"):
+        views.load(c).use("start")
+    assert not c.load.names

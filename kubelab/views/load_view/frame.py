@@ -134,6 +134,7 @@ def _describe_results(
     tick = cluster.trace[seconds[-1].event - 1]
     requests, sampled = sum(one.requests for one in seconds), sum(one.sampled for one in seconds)
     failed = [second for second in seconds if second.failures]
+    last_busy = next((second for second in reversed(seconds) if second.requests), None)
     data: Frame = {
         "columns": [_summarize_column(cluster, group) for group in groups.values()],
         "latest": {field: cite(tick, field) for field in LATEST},
@@ -142,6 +143,7 @@ def _describe_results(
             "errors": sum(second.errors for second in failed),
             "last_error": to_view_time(cluster, failed[-1].time) if failed else None,
         },
+        "ends_in_errors": bool(last_busy and last_busy.errors),
         **({"sampled": sampled / requests} if sampled else {}),
         **({"stand_in": True} if any(second.reaches_stand_in for second in seconds) else {}),
     }

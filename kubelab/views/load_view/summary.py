@@ -45,16 +45,20 @@ def _summarize_requests(data: Frame) -> Caption:
     if not totals["errors"]:
         return Caption(f"The load completed {requests} in {period}, without an error", age)
     title = f"{totals['errors']:,} of {requests} failed in {period}"
-    if _is_failing(data):
+    if data["latest"]["errors"]["value"] and not age:
         return Caption(title, "Requests are still failing.", True)
     last = f"The last failure was at {format_elapsed_time(totals['last_error'])}."
     # Errors also stop when a load sends nothing, so the count tells a recovery from that.
     latest = plural(data["latest"]["requests"]["value"], "request")
-    return Caption(title, f"{last} {age or f'The load completed {latest} in the latest second.'}")
+    why = f"{last} {age or f'The load completed {latest} in the latest second.'}"
+    return Caption(title, why, _is_failing(data))
 
 
 def _is_failing(data: Frame) -> bool:
-    return bool(data["columns"] and data["latest"]["errors"]["value"] and "age" not in data)
+    if not data["columns"] or "age" in data:
+        return False
+    # A slow load has seconds without a request, which are no sign of a recovery.
+    return bool(data["latest"]["errors"]["value"] or (data["rps"] and data["ends_in_errors"]))
 
 
 def _format_seconds(seconds: float) -> str:

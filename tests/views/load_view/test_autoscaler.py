@@ -202,3 +202,20 @@ def test_a_broken_link_is_named_while_the_requests_fail(has_autoscaler):
     c.kubectl("set selector service web app=wbe")
     c.run(400)
     assert "app=wbe" in get_headline(views.load(c))
+
+
+@pytest.mark.parametrize("has_autoscaler", [False, True])
+def test_a_second_without_requests_does_not_hide_a_broken_link(has_autoscaler):
+    c = deploy(fork_settled(nodes=2), request="100m")
+    c.load.start(URL, rps=1)
+    if has_autoscaler:
+        c.kubectl("autoscale deployment web --cpu=50% --max=3")
+    c.run(60)
+    c.kubectl("set selector service web app=wbe")
+    c.run(20)
+    assert c.run_until(lambda c: not c.load.stats(last=1).requests, timeout=30)
+    assert "app=wbe" in get_headline(views.load(c))
+    c.kubectl("set selector service web app=web")
+    c.run(20)
+    assert c.run_until(lambda c: not c.load.stats(last=1).requests, timeout=30)
+    assert not views.load(c).state()["words"].result.is_failure

@@ -67,8 +67,8 @@ class RequestPlayer:
         # Those containers, and the bytes that requests have leaked in them.
         self.containers: dict[str, Container] = {}
         self.leaks: dict[str, int] = defaultdict(int)
-        # By node, what each container claims of the CPU apart from requests.
-        self.constant_claims: dict[str, cpu.ConstantClaims] = defaultdict(dict)
+        # By node, what each container claims of the CPU at the start time.
+        self.claims: dict[str, cpu.NodeClaims] = {}
         # The DNS pods of each route, after their queue and the CPU time and delay of a lookup.
         self.dns_servers: dict[str, list[tuple[cpu.CpuQueue, float, float, RouteTarget]]] = {}
         # The open gates that expire after the end time. Most close before they need a step.
@@ -276,8 +276,9 @@ class RequestPlayer:
         queue = self.queues.get(target.container)
         if queue is None and (container := self.find_container(target)) and container.process:
             neighbors = container.process.runtime.containers.values()
-            claims = self.constant_claims[target.node]
-            queue = cpu.get_cpu_queue(container, neighbors, self.start, claims)
+            if target.node not in self.claims:
+                self.claims[target.node] = cpu.read_claims(neighbors, self.start)
+            queue = cpu.get_cpu_queue(container, neighbors, self.start, self.claims[target.node])
             self.queues[container.id], self.containers[container.id] = queue, container
         return queue
 

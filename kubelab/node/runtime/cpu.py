@@ -49,8 +49,8 @@ class CpuClaim(NamedTuple):
     weight: float
 
 
-# By ID: the cores that a container wants apart from its requests, its most cores, and its weight.
-type ConstantClaims = dict[str, tuple[float, float, float]]
+# The claims of a node's running containers, by their IDs.
+type NodeClaims = dict[str, CpuClaim]
 
 
 def fair_share(own: CpuClaim, others: Iterable[CpuClaim], cores: float) -> float:
@@ -172,46 +172,44 @@ def _request_demand(container: Container, now: float) -> float:
     return queue.demand if now - queue.samples[-1][0] <= IDLE_SECONDS else 0.0
 
 
-def available_cores(
-    container: Container,
-    neighbors: Iterable[Container],
-    now: float,
-    constant: ConstantClaims | None = None,
-) -> float:
-    """Return the cores that a container can get, given what the others on its node want.
+def _read_claim(container: Container, now: float) -> CpuClaim:
+    own_demand = resource_usage.declared_cores(container) + resource_usage.busy_threads(container)
+    demand = own_demand + _request_demand(container, now)
+    return CpuClaim(demand and min(demand, max_cores(container)), _get_cpu_weight(container))
 
-    `constant` collects the parts of each claim that do not depend on requests. A caller may pass
-    it again for as long as no program has run.
-    """
-    claims, constant = [], {} if constant is None else constant
-    for other in neighbors:
-        if other is container or not other.running:
-            continue
-        if (known := constant.get(other.id)) is None:
-            own_demand = resource_usage.declared_cores(other) + resource_usage.busy_threads(other)
-            known = constant[other.id] = own_demand, max_cores(other), _get_cpu_weight(other)
-        own_demand, most, weight = known
-        if demand := own_demand + _request_demand(other, now):
-            claims.append(CpuClaim(min(demand, most), weight))
-    own = CpuClaim(max_cores(container), _get_cpu_weight(container))
-    return max(MIN_CORES, fair_share(own, claims, container.config.cpu.node_cores))
+
+def read_claims(containers: Iterable[Container], now: float) -> NodeClaims:
+    return {one.id: _read_claim(one, now) for one in containers if one.running}
+
+
+def available_cores(container: Container, claims: NodeClaims) -> float:
+    """Return the cores that a container can get, given what the others on its node want."""
+    own_id, own = container.id, CpuClaim(max_cores(container), _get_cpu_weight(container))
+    others = [claim for id_, claim in claims.items() if claim.demand and id_ != own_id]
+    return max(MIN_CORES, fair_share(own, others, container.config.cpu.node_cores))
 
 
 def get_cpu_queue(
     container: Container,
     neighbors: Iterable[Container],
     now: float,
-    constant: ConstantClaims | None = None,
+    claims: NodeClaims | None = None,
 ) -> CpuQueue:
-    """Return a container's queue, with its share of the CPU brought up to date."""
+    """Return a container's queue, with its share of the CPU brought up to date.
+
+    A caller that queues requests which arrive after `now` has to read the node's `claims` first,
+    because those requests would look like a backlog. The container's own claim is renewed in them.
+    """
     if container.queue is None:
         container.queue = CpuQueue(now)
     sampled = container.queue.samples[-1]
     container.queue.record_sample(now)
-    cores = available_cores(container, neighbors, now, constant)
+    claims = read_claims(neighbors, now) if claims is None else claims
+    cores = available_cores(container, claims)
     # Busy loops in the same container compete with its requests, thread by thread.
     threads = resource_usage.busy_threads(container)
     container.queue.resize(now, max(cores - threads, cores / (1 + threads)))
+    claims[container.id] = _read_claim(container, now)
     if container.queue.samples[-1] is not sampled:
         container.update_meters(neighbors, now)
     return container.queue
@@ -222,7 +220,7 @@ def busy_cores(container: Container, neighbors: Iterable[Container], now: float)
     threads = resource_usage.busy_threads(container)
     if not threads:
         return 0.0
-    cores = available_cores(container, neighbors, now)
+    cores = available_cores(container, read_claims(neighbors, now))
     for_requests = min(_request_demand(container, now), max(cores - threads, cores / (1 + threads)))
     return min(threads, cores - for_requests)
 

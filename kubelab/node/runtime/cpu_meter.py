@@ -12,7 +12,7 @@ from math import inf
 from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.node.runtime import resource_usage
-from kubelab.node.runtime.cpu import SAMPLE_SECONDS, available_cores, busy_cores
+from kubelab.node.runtime.cpu import SAMPLE_SECONDS, available_cores, busy_cores, read_claims
 
 if TYPE_CHECKING:
     from kubelab.node.runtime.cri.container import Container
@@ -94,7 +94,7 @@ def _get_rates(container: Container, neighbors: Iterable[Container], now: float)
     is_throttled = (
         settings.limit > 0
         and (threads > settings.limit or is_waiting)
-        and available_cores(container, neighbors, now) >= settings.limit
+        and available_cores(container, read_claims(neighbors, now)) >= settings.limit
     )
     cores = resource_usage.to_cores(declared) + busy_cores(container, neighbors, now)
     return CpuTimes(cores, float(is_throttled))

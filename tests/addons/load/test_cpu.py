@@ -39,6 +39,10 @@ def test_mean_latency_agrees_with_an_md1_queue(utilization, limit, service):
     assert stats.errors == 0
 
 
+def test_many_pods_that_are_nearly_idle_do_not_slow_each_other_down():
+    assert measure(web(1, replicas=60), 30, 120).mean == pytest.approx(0.005, rel=0.02)
+
+
 def test_two_loads_share_one_queue(one_core):
     c = one_core.fork()
     c.load.start(URL, 50, name="other")

@@ -60,6 +60,7 @@ def test_a_slip_is_shown_and_mended(name):
         volumes = [one["metadata"]["name"] for one in c.list("PersistentVolume")]
         tried = view.use("mend").inner
         assert "link/sign" not in tried.state()["picture"].keys
+        assert tried.state()["head"]["is_over"], "the fork opens at its story's ending"
         fork = tried.cluster
         assert slips.find_failure(c.fork(), slip.app), "the user's own cluster stays as it is"
         fork.run(30)

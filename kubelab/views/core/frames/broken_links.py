@@ -85,7 +85,7 @@ def list_mend_controls(view: View) -> list[Control]:
         if ending.change.is_failed_request:
             _repeat_request(fork, ending.change.request)
         twin = shown.open_twin(fork)
-        twin.player.go_to_present()
+        twin.player.pass_to_present(None, was_over=False)
         shown.show_inside(twin)
 
     hint = "\n".join(mend.commands)

@@ -158,6 +158,8 @@ def _add_corner(picture: Picture, grid: Grid, compacted: Fact | None) -> None:
     history, room, y = grid.history, grid.left - 2, grid.top + 4
     if not history["by_writer"] and (compacted or grid.spans):
         words = f"compacted at {compacted['value']}" if compacted else "Revision"
+        if compacted and measure_text(words, 12) > room - 4:
+            words = f"from {compacted['value']}"
         base = 10 if history["is_detail"] or history["routine"] else 12
         body = draw_label(room - 4, base, words, room, size=12, fill="muted", anchor="end")
         picture.add("compacted", 0, grid.top, body, facts=(compacted,) if compacted else ())
@@ -276,7 +278,8 @@ def _add_name(
     if measure_text(f"{title} {name}", 12) > room:
         title = SHORT_KINDS.get(title, title)
     title = clip_text(title, room - 4 - min(measure_text(name, 12), room * 0.36), 12)
-    x = measure_text(title, 12) + 4 * bool(row["kind"] or lease)
+    # A folder's closing slash leans over the edge of its text.
+    x = measure_text(title, 12) + (4 if row["kind"] or lease else 1)
     # The namespace is the first part of a name to be left out, unless it tells two rows apart.
     qualified = row["object"].removeprefix("default/") if row["kind"] else name
     if measure_text(qualified, 12) <= room - x + 0.1:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from kubelab.control_plane.controllers.narration import ACTORS
+from kubelab.explain.apps.autoscalers import AUTOSCALER
 from kubelab.explain.chapters.chapter import Chapter
 from kubelab.explain.readers.milestone_kinds import NODE
 from kubelab.explain.readers.milestones import Milestone, list_leading
@@ -26,7 +27,9 @@ def list_leading_milestones(chapter: Chapter) -> list[Milestone]:
     # A component that gains or loses its Lease is the subject of its own milestone.
     if leading and leading[0].name and not leading[0].subject.kind:
         return [one._replace(actor=one.name) for one in leading]
-    return leading if leading and leading[0].names_actor else []
+    # So is an autoscaler that reports on its metrics or its limits.
+    is_named = leading and (leading[0].names_actor or leading[0].subject.kind == AUTOSCALER)
+    return leading if is_named else []
 
 
 def get_tones(chapter: Chapter) -> dict[Subject, str]:

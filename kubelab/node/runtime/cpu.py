@@ -211,16 +211,21 @@ def get_cpu_queue(
     container.queue.resize(now, max(cores - threads, cores / (1 + threads)))
     claims[container.id] = _read_claim(container, now)
     if container.queue.samples[-1] is not sampled:
-        container.update_meters(neighbors, now)
+        container.update_meters(neighbors, now, claims)
     return container.queue
 
 
-def busy_cores(container: Container, neighbors: Iterable[Container], now: float) -> float:
+def busy_cores(
+    container: Container,
+    neighbors: Iterable[Container],
+    now: float,
+    claims: NodeClaims | None = None,
+) -> float:
     """Return the cores that the busy loops and `stress` workers of a container get now."""
     threads = resource_usage.busy_threads(container)
     if not threads:
         return 0.0
-    cores = available_cores(container, read_claims(neighbors, now))
+    cores = available_cores(container, claims or read_claims(neighbors, now))
     for_requests = min(_request_demand(container, now), max(cores - threads, cores / (1 + threads)))
     return min(threads, cores - for_requests)
 

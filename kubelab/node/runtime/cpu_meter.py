@@ -12,7 +12,13 @@ from math import inf
 from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.node.runtime import resource_usage
-from kubelab.node.runtime.cpu import SAMPLE_SECONDS, available_cores, busy_cores, read_claims
+from kubelab.node.runtime.cpu import (
+    SAMPLE_SECONDS,
+    NodeClaims,
+    available_cores,
+    busy_cores,
+    read_claims,
+)
 
 if TYPE_CHECKING:
     from kubelab.node.runtime.cri.container import Container
@@ -63,7 +69,9 @@ def read_meter(container: Container, now: float) -> CpuTimes:
     return CpuTimes(used, throttled)
 
 
-def update_meters(changed: Container, neighbors: Iterable[Container], now: float) -> None:
+def update_meters(
+    changed: Container, neighbors: Iterable[Container], now: float, claims: NodeClaims | None = None
+) -> None:
     """Account for a change in what a container asks of the CPU, which affects busy neighbors."""
     for container in neighbors:
         meter = container.meter
@@ -76,12 +84,17 @@ def update_meters(changed: Container, neighbors: Iterable[Container], now: float
                 read_meter(container, since),
                 resource_usage.busy_threads(container),
                 queue_used if container.config.cpu.usage is None else None,
-                _get_rates(container, neighbors, now),
+                _get_rates(container, neighbors, now, claims),
                 _get_rates(container, neighbors, inf),
             )
 
 
-def _get_rates(container: Container, neighbors: Iterable[Container], now: float) -> CpuTimes:
+def _get_rates(
+    container: Container,
+    neighbors: Iterable[Container],
+    now: float,
+    claims: NodeClaims | None = None,
+) -> CpuTimes:
     """Return how fast a container's totals grow, apart from the CPU time of its requests."""
     settings, threads = container.config.cpu, resource_usage.busy_threads(container)
     if settings.usage is not None:
@@ -94,7 +107,7 @@ def _get_rates(container: Container, neighbors: Iterable[Container], now: float)
     is_throttled = (
         settings.limit > 0
         and (threads > settings.limit or is_waiting)
-        and available_cores(container, read_claims(neighbors, now)) >= settings.limit
+        and available_cores(container, claims or read_claims(neighbors, now)) >= settings.limit
     )
-    cores = resource_usage.to_cores(declared) + busy_cores(container, neighbors, now)
+    cores = resource_usage.to_cores(declared) + busy_cores(container, neighbors, now, claims)
     return CpuTimes(cores, float(is_throttled))

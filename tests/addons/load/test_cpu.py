@@ -1,6 +1,7 @@
 """The CPU model: queues, limits, sharing, busy loops, and what the metrics show."""
 
 import json
+import re
 
 import pytest
 
@@ -41,6 +42,20 @@ def test_mean_latency_agrees_with_an_md1_queue(utilization, limit, service):
 
 def test_many_pods_that_are_nearly_idle_do_not_slow_each_other_down():
     assert measure(web(1, replicas=60), 30, 120).mean == pytest.approx(0.005, rel=0.02)
+
+
+def test_nearly_idle_pods_take_nothing_from_the_counter_of_a_busy_loop():
+    c = web(1, replicas=30, request="100m")
+    run_pod(c, "busy", "while true; do :; done")
+    measure(c, 20, 60)
+
+    def read_counter():
+        text = c.kubectl("get --raw /api/v1/nodes/node-1/proxy/metrics/resource")
+        return float(re.search(r'container_cpu_usage_seconds_total{.*pod="busy"} (\S+)', text)[1])
+
+    before = read_counter()
+    c.run(30)
+    assert read_counter() - before == pytest.approx(30, rel=0.02)
 
 
 def test_two_loads_share_one_queue(one_core):

@@ -10,7 +10,7 @@ from typing import Any
 
 from kubelab.api.objects import Obj
 from kubelab.network.kernel import ANY_PORT
-from kubelab.node.runtime.cpu import CpuQueue
+from kubelab.node.runtime.cpu import CpuQueue, NodeClaims
 from kubelab.node.runtime.cpu_meter import CpuMeter, update_meters
 from kubelab.node.runtime.cri.api import (
     CREATED,
@@ -162,9 +162,9 @@ class Container:
                 process.lines = AppendOnlyLog(sorted(lines, key=lambda line: line[0]))
         return process.lines
 
-    def update_meters(self, neighbors: Iterable[Container], now: float) -> None:
+    def update_meters(self, neighbors: Iterable[Container], now: float, claims: NodeClaims) -> None:
         """Account for the latest sample of the CPU queue."""
-        update_meters(self, neighbors, now)
+        update_meters(self, neighbors, now, claims)
 
     def drop_clients(self) -> None:
         """Drop all sessions and pending calls because the daemon has stopped."""

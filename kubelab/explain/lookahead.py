@@ -11,8 +11,8 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain import forks
 from kubelab.explain.apps.reach import ActionReach
-from kubelab.explain.endings import forks
 from kubelab.explain.endings.comparison import State
 from kubelab.explain.endings.traffic import measure_traffic
 from kubelab.explain.records.corefile import COREFILE, can_reload, list_outdated_servers

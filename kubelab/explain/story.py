@@ -13,12 +13,12 @@ from contextlib import contextmanager
 from itertools import pairwise, takewhile
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain import forks
 from kubelab.explain.apps.autoscalers import AUTOSCALER
 from kubelab.explain.apps.reach import ActionReach, AppReach
 from kubelab.explain.chapters.chapter import ENDING, Chapter
 from kubelab.explain.chapters.outline import WAVE_GAP_NS, Outline, Wave, build_wait_chapter
 from kubelab.explain.chapters.shortening import ROOMY_CHAPTERS
-from kubelab.explain.endings import forks
 from kubelab.explain.endings.builder import EndingBuilder
 from kubelab.explain.endings.comparison import is_system
 from kubelab.explain.endings.wording import write_ending, write_label

@@ -16,7 +16,7 @@ from collections.abc import Iterator
 
 from kubelab.api.helpers.links.record import Grade, Link, Miss
 from kubelab.api.objects import Obj, get, name_of, namespace_of
-from kubelab.explain.endings import forks
+from kubelab.explain import forks
 from kubelab.explain.endings.comparison import Comparison
 from kubelab.explain.endings.record import Connection, Ending, Fact, Fate, Finding, Rank
 from kubelab.explain.health import clues, doubts

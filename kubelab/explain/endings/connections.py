@@ -16,8 +16,8 @@ from typing import NamedTuple
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, labels_of, name_of, namespace_of
 from kubelab.api.selectors import compile_selector
+from kubelab.explain import forks
 from kubelab.explain.apps.dependencies import API_SERVICE
-from kubelab.explain.endings import forks
 from kubelab.explain.endings.callers import Callers
 from kubelab.explain.endings.comparison import Comparison, State, is_system
 from kubelab.explain.endings.record import Clients, Connection, Fact, Rank, Reach
@@ -93,7 +93,8 @@ class Prober:
             return Clients()
         clients, ports = self._list_clients(), self._list_ports()
         if obstacle := forks.find_obstacle(story.cluster):
-            return Clients(untested=obstacle if ports or (clients and _has_dns(story)) else None)
+            has_routes = ports or (clients and _has_dns(story))
+            return Clients(untested=Fact(obstacle) if has_routes else None)
         routes = self._choose_routes(clients[:MAX_CLIENTS], ports)
         if not routes:
             return Clients()

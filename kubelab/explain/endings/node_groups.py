@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from kubelab.addons.autoscaler.findings import FINDINGS_KEY, Cause
+from kubelab.explain import forks
 from kubelab.explain.apps.node_groups import IN_USE, Scan, find_scan, group_by_node
-from kubelab.explain.endings import forks
 from kubelab.explain.endings.comparison import Comparison
 from kubelab.explain.endings.record import NodeScaling
 from kubelab.explain.health.inference import get_subject

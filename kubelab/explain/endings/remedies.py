@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
 from kubelab.api.rest import build_url
-from kubelab.explain.endings import forks
+from kubelab.explain import forks
 from kubelab.explain.health.links.mends import Mend
 from kubelab.explain.health.problems import Problem, Problems
 from kubelab.explain.records.holds import find_subject

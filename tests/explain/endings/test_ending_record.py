@@ -5,7 +5,8 @@ from functools import cache
 import pytest
 
 from kubelab import Cluster, views
-from kubelab.explain.endings import forks, remedies
+from kubelab.explain import forks
+from kubelab.explain.endings import remedies
 from kubelab.explain.endings.builder import EndingBuilder
 from kubelab.explain.endings.record import EffectKind, Fate
 from kubelab.explain.endings.wording import list_details

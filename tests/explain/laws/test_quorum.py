@@ -10,7 +10,7 @@ from random import Random
 import pytest
 
 from kubelab import Cluster
-from kubelab.explain.endings.forks import fork_disposable
+from kubelab.explain.forks import fork_disposable
 from tests.support.endings import enter, read_ending
 from tests.support.page import Page
 from tests.support.tiers import mark_others

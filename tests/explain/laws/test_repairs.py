@@ -14,7 +14,7 @@ import pytest
 
 from kubelab import Cluster
 from kubelab.api.helpers.status_conditions import is_ready
-from kubelab.explain.endings.forks import fork_disposable, fork_frozen
+from kubelab.explain.forks import fork_disposable, fork_frozen
 from kubelab.explain.traffic.probes import Client, Probe, send_probes
 from kubelab.node.runtime.cri.api import RUNNING
 from tests.explain.laws.length import check_length

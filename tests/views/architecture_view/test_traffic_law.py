@@ -5,7 +5,7 @@ import re
 import pytest
 
 from kubelab import views
-from kubelab.explain.endings.forks import fork_frozen
+from kubelab.explain.forks import fork_frozen
 from kubelab.explain.traffic.probes import Client, Probe, send_probes
 from tests.support.boots import fork_settled
 from tests.support.page import Page

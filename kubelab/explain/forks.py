@@ -1,4 +1,4 @@
-"""The copies of a cluster on which an ending tries things out.
+"""The copies of a cluster on which an ending or the checkup tries things out.
 
 Unlike `diagnose`, an ending experiments without being asked. Its experiments are therefore small,
 and never run code that the user wrote, which could be slow or have effects outside the cluster.
@@ -10,7 +10,6 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.etcd_events import has_real_etcd
 from kubelab.control_plane.scheduler.framework.profile import REGISTRY
 from kubelab.control_plane.scheduler.scheduler import Scheduler
-from kubelab.explain.endings.record import Fact
 from kubelab.explain.index import get_readings
 from kubelab.network.dns.resolver import PORT
 from kubelab.node.runtime.custom_images.store import added_images
@@ -20,17 +19,17 @@ from kubelab.sim.user_code.extension import is_built_in
 MAX_EVENTS = 1200
 
 
-def find_obstacle(cluster: ClusterLike) -> Fact | None:
-    """Return why nothing can be tried on a copy of a cluster, if that is so."""
+def find_obstacle(cluster: ClusterLike) -> str:
+    """Return the row of `endings/texts.py` that says why no copy can be tried, if that is so."""
     if cluster.followed or cluster.imported is not None:
-        return Fact("untested import")
+        return "untested import"
     if has_real_etcd(cluster.world):
-        return Fact("untested store")
+        return "untested store"
     if "kubelets" in cluster.world.components:
-        return Fact("untested size")
+        return "untested size"
     if cluster.world.replacements or (has_own_code(cluster) and _has_own_name_server(cluster)):
-        return Fact("untested code")
-    return None
+        return "untested code"
+    return ""
 
 
 def can_run(cluster: ClusterLike) -> bool:

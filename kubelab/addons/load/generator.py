@@ -23,7 +23,7 @@ from contextlib import contextmanager, suppress
 from heapq import heappop, heappush
 from math import ceil, log
 
-from kubelab.addons.load import apps, narration
+from kubelab.addons.load import apps, narration, waits
 from kubelab.addons.load.paths import is_running
 from kubelab.addons.load.player import RequestPlayer
 from kubelab.addons.load.routing import (
@@ -146,6 +146,8 @@ class LoadGenerator(Component):
         # The workers of each container and port, and the gates whose callers are waiting.
         self.workers: dict[tuple[str, int], Workers] = {}
         self.tickets: dict[int, None] = {}
+        # The node of each container that has served requests, by its ID.
+        self.servers: dict[str, str] = {}
         self.apps = apps.AppTraffic()
         # The timer for the next step while requests run an app's code, and when it is due.
         self.advance_timer: int | None = None
@@ -490,6 +492,7 @@ class LoadGenerator(Component):
         # The servers are still measured while the last requests of a stopped load finish.
         route = self.get_route(load) if load.is_running or load.client else None
         servers = self._measure_servers(load, route) if route is not None else ServerUsage()
+        waits.record_cpu_waits(self, load.recorder)
         failed_edges = load.recorder.failed_edges
         second = load.recorder.close_second(self.seconds, self.world.current or 0, servers)
         if load.is_running:

@@ -17,7 +17,7 @@ from math import log
 from random import Random
 from typing import TYPE_CHECKING
 
-from kubelab.addons.load import workers
+from kubelab.addons.load import waits, workers
 from kubelab.addons.load.paths import find_obstacle
 from kubelab.addons.load.routing import UNSUPPORTED, NotReady, Route, RouteTarget
 from kubelab.addons.load.steps import (
@@ -280,6 +280,7 @@ class RequestPlayer:
                 self.claims[target.node] = cpu.read_claims(neighbors, self.start)
             queue = cpu.get_cpu_queue(container, neighbors, self.start, self.claims[target.node])
             self.queues[container.id], self.containers[container.id] = queue, container
+            self.generator.servers[container.id] = target.node
         return queue
 
     def _deliver_request(
@@ -442,6 +443,8 @@ class RequestPlayer:
         target, index, deadline, caller, depth, fallbacks, retries, _, history = frame
         call = target.calls[index][0]
         has_failed = not result.status or result.status >= 500
+        if has_failed and time < deadline and (wait := waits.find_call_wait(target, call, result)):
+            self.loads[request[0]].recorder.add_wait(wait, call.timeout)
         if time >= deadline and not result.status:
             outcome = _build_dependent_failure(
                 result, target, 0, f"{target.pod} was waiting for {call.url}"

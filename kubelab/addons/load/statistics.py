@@ -12,9 +12,11 @@ from bisect import bisect_right
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
+from heapq import nlargest
 from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.addons.load.routing import get_hops_to
+from kubelab.addons.load.waits import Wait
 from kubelab.network.payloads import Exchange
 from kubelab.node.runtime.work import STAND_IN_NOTE, describe_sampling
 from kubelab.sim.interface.tables import Table, Tabular
@@ -29,6 +31,8 @@ BUCKET_RATIO = 1.03
 MIN_LATENCY = 1e-5
 # The number of kinds of failure that are listed when statistics are displayed.
 MAX_FAILURES_SHOWN = 5
+# The number of waits that the summary of a second keeps, beginning with the longest.
+MAX_WAITS = 12
 # The number of seconds that a load keeps even if the history of that time is discarded.
 MIN_KEPT_SECONDS = 900
 TIMEOUTS_NOTE = "A load's latencies leave out timeouts and other requests that got no response."
@@ -115,6 +119,7 @@ class SecondStats(NamedTuple):
         servers: The pods that the load was routed to.
         sampled: The number of requests that did not run the code of an app that they reached.
         reaches_stand_in: Whether the load was routed to a stand-in for a built app.
+        waits: What requests have waited for, each with the seconds of all requests together.
     """
 
     time: float
@@ -128,6 +133,7 @@ class SecondStats(NamedTuple):
     servers: ServerUsage
     sampled: int = 0
     reaches_stand_in: bool = False
+    waits: tuple[tuple[Wait, float], ...] = ()
 
     @property
     def errors(self) -> int:
@@ -167,6 +173,11 @@ class Recorder:
         self.edges: dict[tuple[str, str], int] = {}
         # The edges along which a failure traveled back to the client.
         self.failed_edges: dict[tuple[str, str], None] = {}
+        self.waits: dict[Wait, float] = {}
+
+    def add_wait(self, wait: Wait, seconds: float) -> None:
+        """Count the time for which a request has been held up in a server."""
+        self.waits[wait] = self.waits.get(wait, 0.0) + seconds
 
     def add_response(self, latency: float, pod: str, status: int) -> None:
         """Count an HTTP response with any status."""
@@ -215,6 +226,7 @@ class Recorder:
             servers,
             self.sampled,
             self.reaches_stand_in,
+            tuple(nlargest(MAX_WAITS, self.waits.items(), key=lambda one: one[1])),
         )
         self.seconds.append(second)
         self._reset()

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 
 from kubelab.addons.load.routing import RouteTarget
 from kubelab.addons.load.steps import EXPIRE, GATE, SERVE, CallFrame, Request, RequestResult
+from kubelab.addons.load.waits import Awaited, Wait
 from kubelab.node.runtime.cpu import CpuQueue
 from kubelab.sim.kernel import new_tuple
 
@@ -59,6 +60,9 @@ def deliver(
     factor, delay, status = behavior.draw(player.random)
     cost, delay = target.cost * factor, target.delay + delay
     workers = _get_workers(player, target) if target.workers else None
+    if workers and (held := workers.get_wait_time(time)):
+        pool = Wait(Awaited.WORKER, target.pod, workers=target.workers)
+        player.loads[request[0]].recorder.add_wait(pool, min(held, deadline - time))
     if status:
         target = target._replace(status=status, calls=())
     limit = deadline + MAX_LATE_SECONDS if behavior.finishes_abandoned else deadline

@@ -16,6 +16,7 @@ from kubelab.api.helpers.podresources import LIMIT_RANGER
 from kubelab.api.objects import Obj, controller_of, get, key_of, labels_of, name_of, namespace_of
 from kubelab.control_plane.scheduler.framework.pod_info import parse_pod
 from kubelab.control_plane.scheduler.plugins.volume_helpers import get_pod_claim_refs
+from kubelab.explain.health.cpu_waits import explain_probe_timeout
 from kubelab.explain.health.doubts import find_target_port, iter_loopback_servers
 from kubelab.explain.health.inference import (
     Stored,
@@ -113,6 +114,8 @@ def _iter_pod_clues(problems: Problems, root: Problem, pod: Obj) -> Iterator[str
     elif container and f"{root.values.get('probe')}Probe" in container:
         if root.reason == Reason.PROBE_ERROR:
             return
+        if timeout := explain_probe_timeout(problems, root, pod):
+            yield timeout
         yield from _iter_redirects(problems.cluster, pod, container, root.values["probe"])
         yield from _iter_unreachable_probes(problems.cluster, pod, container, root)
         yield _describe_probe(problems.cluster, pod, container, str(root.values["probe"]))

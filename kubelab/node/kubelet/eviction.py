@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.api import quantity
 from kubelab.api.helpers.podresources import get_pod_requests, to_node_units
-from kubelab.api.objects import EMPTY, Obj, get
+from kubelab.api.objects import EMPTY, Obj, controller_of, get, labels_of
 from kubelab.node.kubelet import config
 from kubelab.node.kubelet.config import EvictionThreshold
 from kubelab.node.kubelet.node import node_status
@@ -299,6 +299,10 @@ class EvictionManager:
     ) -> None:
         """Mark a pod as Failed and terminate it with a short grace period."""
         self.kubelet.note(pod=worker.key, evicts=message.strip())
+        if owner := controller_of(worker.pod):
+            revision = labels_of(worker.pod).get("controller-revision-hash", "")
+            created = worker.pod["metadata"].get("creationTimestamp")
+            self.kubelet.note(owner_uid=owner.get("uid"), revision_hash=revision, created=created)
         self.kubelet.promote()
         worker.record_event("Warning", "Evicted", message)
         worker.status_override = ("Failed", "Evicted", message)

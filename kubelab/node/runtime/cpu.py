@@ -20,6 +20,7 @@ from __future__ import annotations
 
 from bisect import bisect
 from collections.abc import Iterable
+from enum import StrEnum, auto
 from heapq import heapreplace
 from itertools import pairwise
 from typing import TYPE_CHECKING, NamedTuple
@@ -40,6 +41,8 @@ MAX_SAMPLES = 40
 IDLE_SECONDS = 3.0
 # A queue in which requests wait for this long wants all the CPU that it can get.
 SATURATED_SECONDS = 0.25
+# Its neighbors are what holds a container back if they leave it less than this part of its most.
+CONTENDED_SHARE = 0.75
 
 
 class CpuClaim(NamedTuple):
@@ -47,6 +50,26 @@ class CpuClaim(NamedTuple):
 
     demand: float
     weight: float
+
+
+class Constraint(StrEnum):
+    """What keeps a container's requests from getting more of the CPU."""
+
+    LIMIT = auto()
+    # The other containers of the node want it too, and CPU requests decide who gets how much.
+    NEIGHBORS = auto()
+    # Busy loops in the container itself take a part of it.
+    OWN_WORK = auto()
+    # The program has too few threads to use more cores, or else the node has no more.
+    PROGRAM = auto()
+    NODE = auto()
+
+
+class CpuShare(NamedTuple):
+    """The cores that a container's requests get, and why they get no more."""
+
+    cores: float
+    constraint: Constraint
 
 
 # The claims of a node's running containers, by their IDs.
@@ -81,6 +104,11 @@ class CpuQueue:
         self.offered = 0.0
         # Pairs of a time and the CPU time that had been used by then.
         self.samples = [(now, 0.0)]
+        self.share = CpuShare(1.0, Constraint.PROGRAM)
+        # The requests that were accepted since the last sample, and how much longer than their CPU
+        # time they take in total. `mean_wait` is that time for one request of the sample before.
+        self.admitted, self.waited = 0, 0.0
+        self.mean_wait = 0.0
 
     def get_wait_time(self, now: float) -> float:
         """Return how long a request that arrives now waits before it gets the CPU."""
@@ -104,6 +132,8 @@ class CpuQueue:
             return None
         heapreplace(self.free, begin + cost / speed)
         self.accepted += cost
+        self.admitted += 1
+        self.waited += done - now - cost
         return done
 
     def get_backlog(self, now: float) -> float:
@@ -131,6 +161,9 @@ class CpuQueue:
             return
         offered = self.accepted + self.rejected
         self.demand, self.offered = (offered - self.offered) / elapsed, offered
+        # If every request was rejected, each would have had to wait for the whole queue.
+        self.mean_wait = self.waited / self.admitted if self.admitted else self.get_wait_time(now)
+        self.admitted, self.waited = 0, 0.0
         if elapsed > IDLE_SECONDS and max(self.free) < now:
             # Date the work before a pause correctly, instead of spreading it over the pause.
             end = max(*self.free, self.samples[-1][0])
@@ -189,6 +222,18 @@ def available_cores(container: Container, claims: NodeClaims) -> float:
     return max(MIN_CORES, fair_share(own, others, container.config.cpu.node_cores))
 
 
+def _find_constraint(container: Container, cores: float, threads: float) -> Constraint:
+    """Return why a container's requests get no more, if the container as a whole gets `cores`."""
+    settings, most = container.config.cpu, max_cores(container)
+    if cores < most * CONTENDED_SHARE:
+        return Constraint.NEIGHBORS
+    if most == settings.limit:
+        return Constraint.LIMIT
+    if threads:
+        return Constraint.OWN_WORK
+    return Constraint.NODE if most == settings.node_cores else Constraint.PROGRAM
+
+
 def get_cpu_queue(
     container: Container,
     neighbors: Iterable[Container],
@@ -208,7 +253,9 @@ def get_cpu_queue(
     cores = available_cores(container, claims)
     # Busy loops in the same container compete with its requests, thread by thread.
     threads = resource_usage.busy_threads(container)
-    container.queue.resize(now, max(cores - threads, cores / (1 + threads)))
+    for_requests = max(cores - threads, cores / (1 + threads))
+    container.queue.resize(now, for_requests)
+    container.queue.share = CpuShare(for_requests, _find_constraint(container, cores, threads))
     claims[container.id] = _read_claim(container, now)
     if container.queue.samples[-1] is not sampled:
         container.update_meters(neighbors, now, claims)

@@ -275,6 +275,7 @@ class Prober:
         spec = probe.spec
         timeout = float(spec.get("timeoutSeconds") or 1)
         probe.number += 1
+        probe.awaited_cpu = None
         container = self._find_container(key)
         if "exec" in spec:
             command = env.expand_probe_command(spec, container)
@@ -323,7 +324,7 @@ class Prober:
             if payload is not None and runtime.queue_wait(listener.token) > timeout:
                 # The probe waits for the CPU behind the container's other requests.
                 kubelet.note(queue_seconds=round(runtime.queue_wait(listener.token), 3))
-                reply = NoAnswer
+                reply, probe.awaited_cpu = NoAnswer, runtime.get_cpu_share(listener.token)
             elif payload is not None:
                 reply = runtime.serve(listener.token, payload, (kubelet.address, 0))
         if reply is NoAnswer:
@@ -445,6 +446,8 @@ class Prober:
             return
         threshold = probe.count("failure" if result.outcome == "failure" else "success")
         probe.message = worker.mask(name, result.output)
+        if result.outcome == "failure":
+            probe.failed_for_cpu = probe.awaited_cpu
         kubelet.note(in_a_row=probe.run, threshold=threshold)
         if probe.run < threshold:
             return

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from kubelab.api.objects import Obj
 from kubelab.node.kubelet.prober.targets import ProbeTarget
+from kubelab.node.runtime.cpu import CpuShare
 from kubelab.sim.kernel import SECOND
 
 
@@ -23,6 +24,10 @@ class Probe:
         self.last: str = ""
         # The output of the last failure.
         self.message = ""
+        # The share of the CPU for which the latest request waits longer than its timeout, and the
+        # same for the last one that failed.
+        self.awaited_cpu: CpuShare | None = None
+        self.failed_for_cpu: CpuShare | None = None
         # Why the last attempt could not run, if another one would fare no better.
         self.obstacle = ""
         # Whether the current container has been probed yet.

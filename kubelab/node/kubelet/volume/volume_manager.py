@@ -20,7 +20,7 @@ from kubelab.api.rest import resolve_kind
 from kubelab.node.kubelet.node import node_status
 from kubelab.node.kubelet.object_cache import LONG_LIVED_NAMES, Key, ObjectRef, get_resource_version
 from kubelab.node.kubelet.pod import downward_api
-from kubelab.node.kubelet.volume import claims, contents
+from kubelab.node.kubelet.volume import claims, contents, uses
 from kubelab.node.runtime.filesystem.disk import is_system_directory
 from kubelab.sim.kernel import SECOND
 from kubelab.sim.records.reason_names import Reason
@@ -270,10 +270,12 @@ class VolumeManager:
                 in_memory = contents.is_memory_directory(volume)
                 disk.set_volume_ownership(path, group, in_memory=in_memory)
                 disk.note_mount(path)
+                uses.record_uses(worker, volume, path)
             elif not disk.is_file(path):
                 disk.ensure_volume(path)
                 if not is_system_directory(path):
                     disk.note_mount(path)
+                    uses.record_uses(worker, volume, path)
         else:
             disk.replace(path, files, worker.kubelet.now)
             worker.copies.record_volume(volume)

@@ -148,6 +148,11 @@ class PortsMixin(Component):
         container = self.containers.get(token[0])
         return container.queue.get_wait_time(self.seconds) if container and container.queue else 0.0
 
+    def get_cpu_share(self, token: tuple[str, int, str]) -> cpu.CpuShare | None:
+        """Return the share of the CPU for which the requests to a port wait, if there were any."""
+        container = self.containers.get(token[0])
+        return container.queue.share if container and container.queue else None
+
     def received(self, token: tuple[str, int, str], flow_id: int, payload: Any) -> None:
         """Handle a request that the kernel has delivered for a program."""
         if token[1] == ANY_PORT and flow_id in self.kernel.flows:

@@ -414,6 +414,11 @@ REASONS: dict[str, Reason] = {
         "orphans {count:dependent} of {resource} instead of deleting {count:it|them}",
         detail="the orphan finalizer asks it to remove the owner reference and keep the dependent",
     ),
+    "unblock-owners": Reason(
+        "unblock owners",
+        "lets the owners of {resource} be deleted without waiting for it",
+        "one of its dependents is waiting too, so they might wait for each other forever",
+    ),
     "look-up-owners": Reason(
         "look up owners", "asks the API server whether the owner of {resource} still exists"
     ),

@@ -16,6 +16,7 @@ Upstream: pkg/controller/garbagecollector (graph_builder.go, garbagecollector.go
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any
 
 from kubelab.api import kinds
@@ -274,6 +275,9 @@ class GarbageCollector(Controller):
             return
         policy = "Background"
         if waiting and self.dependents.get(uid_of(obj)):
+            if self._may_close_cycle(obj):
+                self._unblock_owner_references(obj)
+                return
             policy = "Foreground"
         finalizers = obj["metadata"].get("finalizers") or ()
         if ORPHAN in finalizers:
@@ -304,6 +308,21 @@ class GarbageCollector(Controller):
             )
         else:
             self.request("DELETE", self._build_object_url(obj), "on_collected", body=freeze(body))
+
+    def _may_close_cycle(self, obj: Obj) -> bool:
+        """Check whether an object blocks an owner, and has a dependent that already waits too."""
+        return any(ref.get("blockOwnerDeletion") for ref in owners_of(obj)) and any(
+            map(self._is_deleting_dependents, self.dependents[uid_of(obj)])
+        )
+
+    def _is_deleting_dependents(self, uid: str) -> bool:
+        return uid in self.objects and is_waiting_on_finalizer(self.objects[uid], FOREGROUND)
+
+    def _unblock_owner_references(self, obj: Obj) -> None:
+        """Let an object's owners go before it does. The change queues the object again."""
+        self.decide("unblock-owners")
+        references = [{**ref, "blockOwnerDeletion": False} for ref in owners_of(obj)]
+        self._set_owner_references(obj, references)
 
     def on_collected(self, response: Response) -> bool:
         """Do not retry a conflict, which means that a new object has taken the same name."""
@@ -338,9 +357,11 @@ class GarbageCollector(Controller):
 
     def _remove_owner_references(self, obj: Obj, uids: list[str]) -> None:
         """Remove owner references from an object."""
+        self._set_owner_references(obj, [ref for ref in owners_of(obj) if ref["uid"] not in uids])
+
+    def _set_owner_references(self, obj: Obj, references: Sequence[object]) -> None:
         metadata = obj["metadata"]
-        remaining = [ref for ref in owners_of(obj) if ref["uid"] not in uids]
-        patch = {"metadata": {"uid": uid_of(obj), "ownerReferences": remaining or None}}
+        patch = {"metadata": {"uid": uid_of(obj), "ownerReferences": references or None}}
         if metadata.get("resourceVersion"):
             patch["metadata"]["resourceVersion"] = metadata["resourceVersion"]
         self._merge_patch(obj, patch, "on_reference_removed")
@@ -364,7 +385,9 @@ class GarbageCollector(Controller):
         self.hold(Reason.DEPENDENTS, on=subject_of(self.objects[blocking[0]]))
         self.decide("wait-for-dependents")
         for dependent in blocking:
-            self.enqueue(dependent)
+            # Objects that wait for each other would otherwise queue each other without end.
+            if not self._is_deleting_dependents(dependent):
+                self.enqueue(dependent)
 
     def _orphan_dependents(self, obj: Obj) -> None:
         """Remove the references to an owner from its dependents, then remove its finalizer."""

@@ -20,6 +20,7 @@ from kubelab.sim.host.progress import report_progress
 from kubelab.sim.interface import arguments
 from kubelab.sim.kernel import SECOND, Event, World
 from kubelab.sim.log import AppendOnlyLog
+from kubelab.sim.records.stalls import TimeStalled
 from kubelab.sim.running import time_skip
 from kubelab.sim.running.budget import Budget, BudgetSpent
 from kubelab.sim.running.interrupts import SignalShield, raise_if_canceled
@@ -384,7 +385,10 @@ class History:
                 number += 1
             if position == event_id:
                 return self._truncate(twin, number)
-            twin.world.step()
+            try:  # noqa: SIM105
+                twin.world.step()
+            except TimeStalled:
+                pass  # The original run has reported this.
             position += 1
             if look is not None:
                 look(twin.world)

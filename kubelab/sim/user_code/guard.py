@@ -6,7 +6,7 @@ through `sim/user_code/extension.py`, and rate functions use `call_function`. Th
     - turns an exception or a wrong return value into a `Mistake` that names the line,
     - stops an endless loop by counting lines, so that it stops at the same point in every run,
     - checks that the instance can still be copied, because forks and rewinds copy it,
-    - captures what the code prints, and seeds the `random` module.
+    - captures and limits what the code prints, and seeds the `random` module.
 
 This protects against accidents. It is not a sandbox.
 """
@@ -38,6 +38,7 @@ from kubelab.sim.user_code.mistakes import (
     locate_error,
     walk_instructions,
 )
+from kubelab.sim.user_code.output import MAX_DROPPED_CHARACTERS, LimitedOutput
 
 # The most lines of the student's code that one call may execute.
 MAX_LINES = 500_000
@@ -45,8 +46,7 @@ ENDLESS_LOOP = f"still running after {MAX_LINES:,} lines; check for an endless l
 # A loop that sleeps would take days to reach that limit, so it is stopped at its third sleep.
 MAX_SLEEPS = 2
 SLEEPING_LOOP = "time.sleep does not advance simulated time; return instead of waiting in a loop"
-# How much of one call's output is kept. It is enough for a whole object, even from `pprint`.
-MAX_PRINTED_LINES, MAX_PRINTED_CHARACTERS = 1000, 50_000
+PRINTING_LOOP = f"printed over {MAX_DROPPED_CHARACTERS:,} characters; check for an endless loop"
 MAX_PROBLEM_LENGTH = 500
 # After an endless loop, calls fail immediately for this long. The delay doubles each time.
 FIRST_PAUSE_SECONDS, MAX_PAUSE_SECONDS = 10.0, 300.0
@@ -109,13 +109,20 @@ class LineCounter:
         return self.on_sleeping_line if _uses_real_sleep(frame) else self.on_line
 
     def run(self, function: Callable[..., object], *args: object) -> Any:
-        tracer = sys.gettrace()
+        tracer, streams = sys.gettrace(), (sys.stdout, sys.stderr)
+        sys.stdout, sys.stderr = outputs = [LimitedOutput(one, self.on_flood) for one in streams]
         sys.settrace(self.on_call)
         try:
             return function(*args)
         finally:
             self.active = False
             sys.settrace(tracer)
+            sys.stdout, sys.stderr = streams
+            for output in outputs:
+                output.is_limited = False
+
+    def on_flood(self) -> None:
+        self.remaining, self.problem = min(self.remaining, 0), PRINTING_LOOP
 
     def on_sleeping_line(self, frame: FrameType, event: str, arg: object) -> Any:
         if event == "line" and frame.f_lineno in _list_sleep_lines(frame.f_code):
@@ -284,7 +291,7 @@ class Guard:
             _host.reset(token)
             if self.isolates:
                 sys.stdout = stdout
-                self.printed += _split_output(output.getvalue())
+                self.printed += tuple(output.getvalue().splitlines())
 
     def _locate_method(self, name: object) -> Location | None:
         code = getattr(getattr(self.program, str(name), None), "__code__", None)
@@ -307,18 +314,6 @@ class Guard:
                 )
                 location = locate_attribute(self.program, name, method)
                 raise Mistake(self.program, problem, location)
-
-
-def _split_output(text: str) -> tuple[str, ...]:
-    """Return the lines that a call printed, followed by a note if they had to be cut."""
-    kept = "".join(text[:MAX_PRINTED_CHARACTERS].splitlines(keepends=True)[:MAX_PRINTED_LINES])
-    lines = kept.splitlines()
-    if kept != text:
-        lines.append(
-            f"… (the output is cut here, because the log keeps {MAX_PRINTED_LINES:,} lines or "
-            f"{MAX_PRINTED_CHARACTERS:,} characters of each call)"
-        )
-    return tuple(lines)
 
 
 def _is_simulation_state(value: object) -> bool:

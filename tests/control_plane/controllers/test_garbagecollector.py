@@ -4,9 +4,12 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+
 from kubelab.api.objects import Obj, freeze, owners_of, uid_of
 from kubelab.control_plane.controllers.garbagecollector import GarbageCollector
 from tests.control_plane.controllers.stub import Scene
+from tests.support.boots import fork_settled
 
 
 def config_map(name: str, *owners: Obj, blocking: bool = False, **metadata: Any) -> dict[str, Any]:
@@ -126,3 +129,22 @@ def test_cross_namespace_owner_reference_causes_a_warning() -> None:
     where = f"[v1/ConfigMap, namespace: default, name: owner, uid: {uid}]"
     text = f'OwnerRefInvalidNamespace ownerRef {where} does not exist in namespace "default"'
     assert scene.events("mine") == [text]
+
+
+@pytest.mark.parametrize(
+    ("cycle", "deleted", "left"),
+    [("ab", "a", []), ("abc", "b", []), ("a", "a", ["a"]), ("ab", "ab", None)],
+)
+def test_foreground_deletion_in_a_cycle_of_owners_ends(cycle, deleted, left) -> None:
+    """As upstream, objects that all wait before the collector sees them may stay."""
+    c = fork_settled(nodes=1)
+    c.kubectl("create namespace cycle")
+    for name in cycle:
+        c.apply(config_map(name, namespace="cycle"))
+    for name, owner in zip(cycle, cycle[1:] + cycle[0], strict=True):
+        owning = c.get("configmap", owner, namespace="cycle")
+        c.apply(config_map(name, owning, blocking=True, namespace="cycle"))
+    c.kubectl(f"delete cm -n cycle {' '.join(deleted)} --cascade=foreground --wait=false")
+    assert c.settle()
+    remaining = [one["metadata"]["name"] for one in c.list("configmaps", namespace="cycle")]
+    assert left is None or remaining == [*left, "kube-root-ca.crt"]

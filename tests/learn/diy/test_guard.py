@@ -126,6 +126,20 @@ def test_a_printed_object_is_whole(booted, call, capsys):
         assert list(guard.printed) == capsys.readouterr().out.splitlines()
 
 
+@pytest.mark.parametrize("isolates", [True, False])
+@pytest.mark.parametrize("stream", ["stdout", "stderr"])
+def test_a_loop_that_prints_ends_early_and_keeps_little(stream, isolates, capsys):
+    program = define(
+        "import sys\nclass Printer:\n    def show(self, counts):\n        while True:\n"
+        f"            counts.append(print('x' * 5000, file=sys.{stream}))"
+    )
+    guard, counts = Guard(program, isolates=isolates), []
+    with pytest.raises(Mistake, match=r"printed over .* endless loop"):
+        guard.call(None, "show", counts)
+    text = "\n".join((*guard.printed, *capsys.readouterr()))
+    assert len(counts) < 5000 and len(text) < 51_000 and text.count("the output is cut") == 1
+
+
 @pytest.mark.parametrize("text", ["x", "x\n"])
 def test_long_output_says_where_it_is_cut(text):
     result = diy.test(define_scheduler(f"print({text!r} * 10**6)\nraise ValueError"))

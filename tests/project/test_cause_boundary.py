@@ -16,7 +16,6 @@ HIDERS = {
     "core/controls/dispatch.py": "previews",
     "core/inspection/credits.py": "the authors of the setup",
     "core/stepping/tour.py": "tours",
-    "dashboard_view/attention.py": "the rows of broken routes",
     "dns_view/lookup_frame.py": "the Corefile's lines, and the errors that name a plugin",
     "etcd_view/heartbeats.py": "a node whose heartbeats have stopped",
     "etcd_view/summaries.py": "the values in a ConfigMap",

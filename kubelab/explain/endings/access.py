@@ -19,9 +19,9 @@ from kubelab.api.rbac.rule_resolver import (
     identify,
 )
 from kubelab.api.rbac.rules import AccessAttributes, iter_uncovered_actions
-from kubelab.explain.endings.comparison import Comparison, State
+from kubelab.explain.endings.comparison import Comparison
 from kubelab.explain.endings.record import Fact
-from kubelab.explain.records.permissions import name_object, name_user
+from kubelab.explain.records.permissions import build_resolver, name_object, name_user
 from kubelab.node.kubelet.pod import env
 from kubelab.node.kubelet.volume import contents
 from kubelab.sim.interface.plurals import join_names
@@ -34,13 +34,6 @@ MAX_HOLDERS, MAX_VERB_SETS = 20, 2
 # A long list begins with these.
 FAMILIAR = ("any resource", "pods", "deployments", "secrets", "services")
 FAMILIAR_VERBS = ("get", "list", "watch", "create", "update", "delete")
-
-
-def _build_resolver(state: State) -> RuleResolver:
-    resolver = RuleResolver()
-    for kind, prefix in PREFIXES.items():
-        resolver.load_objects(prefix, {key_of(one): one for one in state.list_kind(kind)})
-    return resolver
 
 
 def iter_actor_facts(story: Comparison) -> Iterator[Fact]:
@@ -68,7 +61,7 @@ def iter_actor_facts(story: Comparison) -> Iterator[Fact]:
 
 def _list_hidden_secrets(story: Comparison, pod: Obj, access: Obj) -> list[str]:
     """List the Secrets that a pod is given, and that a user may not get."""
-    namespace, resolver = namespace_of(pod), _build_resolver(story.now)
+    namespace, resolver = namespace_of(pod), build_resolver(story.now.list_kind)
     stored = set(map(key_of, story.now.list_kind("Secret")))
     references = list(contents.get_referenced_objects(pod))
     for container in pod["spec"]["containers"]:
@@ -89,7 +82,7 @@ def list_permission_facts(story: Comparison) -> tuple[Fact, ...]:
     written = {PREFIXES[one.kind] + one.key: one for one in story.writes if one.kind in PREFIXES}
     if not written:
         return ()
-    old, new = _build_resolver(story.before), _build_resolver(story.now)
+    old, new = build_resolver(story.before.list_kind), build_resolver(story.now.list_kind)
     affected = {
         holder: grant
         for resolver in (old, new)

@@ -15,7 +15,7 @@ from kubelab.explain.endings.record import Fact, Traffic
 from kubelab.explain.health.inference import count_restarts, is_active
 from kubelab.explain.readers.milestones import Milestone, read_object
 from kubelab.explain.readers.transitions import list_ready_endpoints
-from kubelab.explain.records.load_counts import list_later_changes
+from kubelab.explain.records.load_counts import RECENT_SECONDS, list_later_changes
 from kubelab.explain.traffic.loads import find_target
 from kubelab.explain.traffic.packets import find_service
 from kubelab.explain.traffic.probes import DNS_SERVICE
@@ -24,9 +24,6 @@ from kubelab.sim.records.reasons import Subject
 
 if TYPE_CHECKING:
     from kubelab.addons.load.statistics import FailureOrigin
-
-# The requests of this many seconds say whether a load fails now.
-RECENT_SECONDS = 3
 
 
 class LoadResult(NamedTuple):

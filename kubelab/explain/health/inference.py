@@ -143,6 +143,15 @@ class Stored:
         return owned
 
     @cached_property
+    def _labeled(self) -> dict[tuple[str, str, str], list[Obj]]:
+        labeled = defaultdict(list)
+        for pod in self.list_kind("Pod"):
+            namespace = namespace_of(pod)
+            for key, value in labels_of(pod).items():
+                labeled[namespace, key, str(value)].append(pod)
+        return labeled
+
+    @cached_property
     def _events(self) -> dict[str, list[Obj]]:
         events = defaultdict(list)
         for event in sorted(self.list_kind("Event"), key=_get_event_time):
@@ -168,10 +177,14 @@ class Stored:
             return [obj]
         if obj["kind"] != "Service":
             return [pod for one in self.list_owned(obj) for pod in self.list_pods(one)]
-        selector = selector_from_set(get(obj, "spec", "selector"))
+        wanted = get(obj, "spec", "selector")
+        selector, pods = selector_from_set(wanted), self.list_kind("Pod")
+        if wanted:
+            key, value = next(iter(wanted.items()))
+            pods = self._labeled.get((namespace_of(obj), key, str(value)), [])
         return [
             pod
-            for pod in self.list_kind("Pod")
+            for pod in pods
             if namespace_of(pod) == namespace_of(obj) and selector.matches(labels_of(pod))
         ]
 

@@ -23,6 +23,8 @@ DNS_SERVICE = "kube-system/kube-dns"
 NETWORK = "network"
 # Requests are counted once a second, so failures that are this close form one period.
 MAX_FAILURE_GAP_NS = 5 * SECOND // 2
+# The requests of this many seconds say whether a load fails now.
+RECENT_SECONDS = 3
 
 
 def _get_topic(event: Event) -> str:
@@ -41,6 +43,21 @@ def find_second(load: Load, event: int) -> SecondStats | None:
     seconds = load.recorder.seconds
     count = bisect_right(seconds, event, key=lambda second: second.event)
     return seconds[count - 1] if count else None
+
+
+def list_latest_seconds(cluster: ClusterLike, load: Load, event: int) -> list[SecondStats]:
+    """Return the seconds that say how a load fares at an event, or none if they are outdated."""
+    trace, seconds = cluster.trace, load.recorder.seconds
+    count = bisect_right(seconds, event, key=lambda second: second.event)
+    latest = [
+        one for one in seconds[max(count - RECENT_SECONDS, 0) : count] if one.event > trace.begins
+    ]
+    if not latest or (event >= len(trace) and not load.is_running):
+        return []
+    if trace[event - 1].ns - trace[latest[-1].event - 1].ns > SECOND:
+        return []
+    failing = [one for one in latest if one.failures]
+    return [] if failing and list_later_changes(cluster, load, failing[-1], event) else latest
 
 
 def measure_delay_ns(load: Load, second: SecondStats) -> int:

@@ -2,15 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.credentials.users import SERVICE_ACCOUNT
-from kubelab.api.objects import EMPTY, Obj
+from kubelab.api.objects import EMPTY, Obj, key_of
+from kubelab.api.rbac.rule_resolver import PREFIXES, RuleResolver
 from kubelab.explain.past import split_name
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.passages import PASSAGES_KEY
+
+
+def build_resolver(list_kind: Callable[[str], list[Obj]]) -> RuleResolver:
+    """Index the roles and bindings of a moment, as the API server's authorizer does."""
+    resolver = RuleResolver()
+    for kind, prefix in PREFIXES.items():
+        resolver.load_objects(prefix, {key_of(one): one for one in list_kind(kind)})
+    return resolver
 
 
 def name_user(user: str) -> str:

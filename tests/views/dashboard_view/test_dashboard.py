@@ -208,4 +208,9 @@ def test_a_broken_route_needs_attention_until_it_is_repaired() -> None:
     cluster.kubectl("delete httproute lost")
     cluster.kubectl("""patch svc shop --type=merge -p '{"spec": {"ports": [{"port": 81}]}}'""")
     cluster.settle()
+    (row,) = views.dashboard(cluster).frame["attention"]
+    assert "uses targetPort 81 (the default), and the program listens on 5678" in row["text"]
+    ports = '[{"port": 81, "targetPort": 5678}]'
+    cluster.kubectl(f"""patch svc shop --type=merge -p '{{"spec": {{"ports": {ports}}}}}'""")
+    cluster.settle()
     assert views.dashboard(cluster).frame["attention"] == []

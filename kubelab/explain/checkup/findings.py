@@ -1,0 +1,75 @@
+"""Run every detector on one moment of a cluster, and compare the findings of two clusters.
+
+for concern in run_checkup(Problems(cluster)):
+    concern.text  # 1 pod of web is in ImagePullBackOff, because ngnix cannot be pulled
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Hashable, Iterable, Sequence
+from enum import Flag, auto
+
+from kubelab.explain.checkup import loads, refusals, services, troubles
+from kubelab.explain.checkup.record import Concern, Key
+from kubelab.explain.health.links.walk import can_tell
+from kubelab.explain.health.problems import Problems
+
+
+class Needs(Flag):
+    """What has to be true of a cluster before a detector may run."""
+
+    NOTHING = 0
+    # It has an API server, and belongs to no task, incident or exam.
+    OPEN = auto()
+    # The moment is the present. Kernels and programs do not remember their earlier states.
+    PRESENT = auto()
+    # It is no copy of a real cluster, which lacks some objects and runs no programs.
+    SIMULATED = auto()
+
+
+type Detector = Callable[[Problems], Iterable[Concern]]
+
+# To add a detector, write a generator that yields `build_concern(...)`, and list it here.
+DETECTORS: tuple[tuple[Detector, Needs], ...] = (
+    (troubles.iter_faults, Needs.NOTHING),
+    (troubles.iter_troubles, Needs.NOTHING),
+    (troubles.iter_dead_routes, Needs.OPEN | Needs.SIMULATED),
+    (services.iter_service_doubts, Needs.OPEN | Needs.PRESENT),
+    (loads.iter_failing_loads, Needs.OPEN),
+    (refusals.iter_failed_requests, Needs.OPEN | Needs.PRESENT | Needs.SIMULATED),
+    (refusals.iter_denials, Needs.OPEN | Needs.SIMULATED),
+)
+
+
+def run_checkup(problems: Problems) -> list[Concern]:
+    """Return what is wrong at a moment, with one finding for each root cause, the worst first."""
+    cluster, given = problems.cluster, Needs.NOTHING
+    if can_tell(problems):
+        given |= Needs.OPEN
+    if problems.event >= len(cluster.trace):
+        given |= Needs.PRESENT
+    if cluster.imported is None and not cluster.followed:
+        given |= Needs.SIMULATED
+    return merge(one for detect, needs in DETECTORS if needs in given for one in detect(problems))
+
+
+def merge(concerns: Iterable[Concern]) -> list[Concern]:
+    """Rank some findings, and let the worst one of each root cause stand for the others."""
+    groups: dict[Hashable, list[Concern]] = {}
+    for one in sorted(concerns, key=lambda one: (one.is_quiet, one.harm)):
+        groups.setdefault(one.root, []).append(one)
+    return [
+        first._replace(about=first.about.union(*(one.about for one in rest)), merged=tuple(rest))
+        for first, *rest in groups.values()
+    ]
+
+
+def list_keys(concerns: Iterable[Concern]) -> set[Key]:
+    """Return the keys of some findings, including those that were merged into another."""
+    return {part.key for one in concerns for part in one.parts}
+
+
+def subtract(concerns: Sequence[Concern], others: Sequence[Concern]) -> list[Concern]:
+    """Return what one checkup has found and another, such as that of a fork, has not."""
+    known = list_keys(others)
+    return merge(part for one in concerns for part in one.parts if part.key not in known)

@@ -1,0 +1,86 @@
+"""Detect the loads whose requests fail, and follow each failure to its root cause."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
+
+from kubelab.explain.checkup.record import Concern, Harm, build_concern
+from kubelab.explain.checkup.services import iter_doubts
+from kubelab.explain.checkup.troubles import build_from_problem
+from kubelab.explain.health.inference import get_subject
+from kubelab.explain.health.problems import Problems
+from kubelab.explain.health.summary import explain
+from kubelab.explain.records.holds import find_subject
+from kubelab.explain.records.load_counts import list_latest_seconds
+from kubelab.explain.traffic.loads import find_target
+from kubelab.explain.traffic.packets import find_service
+from kubelab.sim.records.reason_names import Reason
+from kubelab.sim.records.reasons import Subject
+
+if TYPE_CHECKING:
+    from kubelab.addons.load.statistics import FailureOrigin
+
+
+def iter_failing_loads(problems: Problems) -> Iterator[Concern]:
+    """Yield the share of the latest requests to each target that failed, and the reason."""
+    cluster, moment = problems.cluster, problems.stored.moment
+    requests: Counter[tuple[Subject | None, str]] = Counter()
+    errors: dict[tuple[Subject | None, str], Counter[FailureOrigin]] = {}
+    names: dict[tuple[Subject | None, str], str] = {}
+    for load in getattr(cluster.world.components.get("load"), "loads", {}).values():
+        if seconds := list_latest_seconds(cluster, load, problems.event):
+            target = find_target(moment, load.spec)
+            names.setdefault(target, load.name)
+            requests[target] += sum(one.requests for one in seconds)
+            errors.setdefault(target, Counter()).update(load.recorder.count_origins(seconds))
+    for (service, name), origins in errors.items():
+        if not origins:
+            continue
+        origin = origins.most_common(1)[0][0]
+        share = max(origins.total() / max(requests[service, name], 1), 0.01)
+        symptom = f"{share:.0%} of the requests to {name} fail"
+        failed_at = Subject("Service", find_service(moment, origin.address, 0)[0])
+        about = [one for end in (service, failed_at) if end for one in _list_ends(problems, end)]
+        root = find_root(problems, origin)
+        concern = build_concern(
+            problems,
+            Harm.REQUESTS_FAIL,
+            service or Subject("load", names[service, name]),
+            Reason.REQUESTS_FAIL,
+            f"{symptom}, because {root.statement if root else origin.reason}",
+            cause=root.cause if root else origin.reason,
+            problem=root.problem if root else None,
+            miss=root.miss if root else None,
+            about=[*about, *(sorted(root.about) if root else ())],
+        )
+        yield concern._replace(root=root.root) if root else concern
+
+
+def _list_ends(problems: Problems, subject: Subject) -> list[Subject]:
+    """Return a Service and one of its pods, which stands for its app."""
+    service = find_subject(problems.stored.moment, subject) if subject.key else None
+    if service is None:
+        return []
+    pods = problems.stored.list_pods(service) if service["spec"].get("selector") else []
+    return [subject, *map(get_subject, pods[:1])]
+
+
+def find_root(problems: Problems, origin: FailureOrigin) -> Concern | None:
+    """Return what is wrong with the Service at which some requests began to fail, if anything."""
+    stored = problems.stored
+    key, _ = find_service(stored.moment, origin.address, 0)
+    service = find_subject(stored.moment, Subject("Service", key)) if key else None
+    if service is None:
+        return None
+    if problem := problems.find_for(service):
+        concern = build_from_problem(problems, problem)
+        return concern._replace(statement=explain(problem))
+    if problems.event < len(problems.cluster.trace):
+        return None
+    # A closed port is no news by itself, but it is the cause of a refusal.
+    doubts = iter_doubts(problems, service)
+    return next(
+        (one for one in doubts if not one.is_quiet or (one.miss and origin.refused_by)), None
+    )

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from typing import NamedTuple, TypeGuard
+from typing import NamedTuple, TypeGuard, cast
 
 from kubelab.api.objects import Obj, get
+from kubelab.explain.records.secrets import is_password_name, mask_passwords
 from kubelab.sim.interface.plurals import join_names
 
 SET, ADDED, REMOVED = "set", "added", "removed"
@@ -68,7 +69,8 @@ def _iter_differences(old: object, new: object, path: str) -> Iterator[FieldChan
         yield from _iter_condition_differences(old or [], new or [])
     elif _is_word_list(old) and _is_word_list(new):
         # One word of a command means nothing without the others.
-        yield _build_change(path, f"[{', '.join(new)}]")._replace(before=old, after=new)
+        words = ", ".join(cast("list[str]", mask_passwords(new)))
+        yield _build_change(path, f"[{words}]")._replace(before=old, after=new)
     elif isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
         for before, after in zip(old, new, strict=True):
             yield from _iter_differences(before, after, path)
@@ -84,7 +86,9 @@ def _list_block_differences(
     changes: list[FieldChange] = []
     for name in {**(old or {}), **(new or {})}:
         inner = f"{path}.{name}".removeprefix("spec.template.spec.")
-        changes += _iter_differences(get(old, name), get(new, name), inner)
+        own = _iter_differences(get(old, name), get(new, name), inner)
+        label = get(new, "name") if name == "value" else name if path == "data" else ""
+        changes += (one._replace(value=None) for one in own) if is_password_name(label) else own
     if len(changes) > MAX_ADDED_VALUES and None in (old, new):
         return [FieldChange(path, verb=ADDED if new else REMOVED, before=old, after=new)]
     return changes
@@ -96,7 +100,7 @@ def _build_change(path: str, value: object) -> FieldChange:
     if isinstance(value, bool):
         return FieldChange(path, str(value).lower())
     if isinstance(value, str | int) and len(str(value)) <= MAX_VALUE_LENGTH:
-        return FieldChange(path, str(value))
+        return FieldChange(path, str(mask_passwords(value)))
     return FieldChange(path)
 
 

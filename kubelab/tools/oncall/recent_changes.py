@@ -7,16 +7,16 @@ last status transitions. For a Deployment, the ReplicaSets also show how the tem
 from __future__ import annotations
 
 from collections.abc import Iterator
-from itertools import pairwise
 from typing import Any, NamedTuple
 
 from kubelab.api import selectors
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.helpers.revisions import get_revision
-from kubelab.api.objects import Obj, get, labels_of, name_of, namespace_of, uid_of
+from kubelab.api.objects import Obj, get, labels_of, name_of, namespace_of
+from kubelab.explain.readers.edits import list_revision_edits
+from kubelab.explain.wording.edits import describe_edit
 from kubelab.sim.interface.escaping import escape_line
 from kubelab.tools.oncall.answer import format_age
-from kubelab.tools.oncall.templates import find_template_owner, get_owner_uid, list_workload_pods
+from kubelab.tools.oncall.templates import find_template_owner, list_workload_pods
 
 MAX_CHANGES = 12
 
@@ -113,33 +113,7 @@ def _iter_changes(moment: Any, obj: Obj) -> Iterator[ObjectChange]:
                 row["lastTransitionTime"], what, f"{row['type']} is {row['status']}{reason}"
             )
     if obj["kind"] == "Deployment":
-        yield from _iter_revision_changes(moment, obj, what)
-
-
-def _iter_revision_changes(moment: Any, deployment: Obj, what: str) -> Iterator[ObjectChange]:
-    """Yield the container changes between a Deployment's consecutive revisions."""
-    sets = [
-        one
-        for one in moment.list("ReplicaSet", namespace_of(deployment))
-        if get_owner_uid(one) == uid_of(deployment)
-    ]
-    sets.sort(key=get_revision)
-    for old, new in pairwise(sets):
-        before = {c["name"]: c for c in old["spec"]["template"]["spec"]["containers"]}
-        for container in new["spec"]["template"]["spec"]["containers"]:
-            earlier = before.get(container["name"], {})
-            for field in sorted({*container, *earlier}):
-                if container.get(field) != earlier.get(field):
-                    yield ObjectChange(
-                        new["metadata"]["creationTimestamp"],
-                        what,
-                        _describe_field_change(
-                            container["name"], field, earlier.get(field), container.get(field)
-                        ),
-                    )
-
-
-def _describe_field_change(container: str, field: str, old: Any, new: Any) -> str:
-    if isinstance(new, str) and isinstance(old, str):
-        return f"{field} of {container} changed from {old} to {new}"
-    return f"{field} of {container} changed"
+        for replica_set, edits in list_revision_edits(moment, obj):
+            time = replica_set["metadata"]["creationTimestamp"]
+            for one in edits:
+                yield ObjectChange(time, what, describe_edit(one, has_object=False))

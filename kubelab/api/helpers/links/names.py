@@ -6,13 +6,31 @@ from collections.abc import Sequence
 
 from kubelab.api.helpers.links.nearness import find_near, has_extra_word, is_near
 from kubelab.api.helpers.links.record import End, Grade, Link, Miss, rename_key, set_field
-from kubelab.api.helpers.links.table import CLAIM, Reference
-from kubelab.api.objects import Obj, controller_of, key_of, labels_of, name_of, namespace_of
+from kubelab.api.helpers.links.table import CLAIM, TEMPLATES, VOLUME, Reference
+from kubelab.api.objects import (
+    Obj,
+    controller_of,
+    get,
+    key_of,
+    labels_of,
+    name_of,
+    namespace_of,
+    uid_of,
+)
 
 SYSTEM_NAMESPACES = ("kube-system", "kube-public", "kube-node-lease")
 BUILT_IN_NAMES = ("default", "kubernetes", "kube-root-ca.crt")
 # A copy of one of these under another name would not do the job of the original.
 UNIQUE_KINDS = (CLAIM, "PersistentVolume", "Node", "Namespace", "Deployment", "StatefulSet")
+# These are there for any app, so a second user takes nothing from the first.
+SHARED_KINDS = (
+    *("Gateway", "GatewayClass", "IngressClass", "Namespace", "Node"),
+    *("PriorityClass", "RuntimeClass", "StorageClass"),
+)
+
+
+def is_built_in_app(obj: Obj) -> bool:
+    return namespace_of(obj) in SYSTEM_NAMESPACES
 
 
 def is_built_in(obj: Obj) -> bool:
@@ -21,7 +39,7 @@ def is_built_in(obj: Obj) -> bool:
     return (
         name in BUILT_IN_NAMES
         or name.startswith(("system:", "system-", "kubeadm:"))
-        or namespace_of(obj) in SYSTEM_NAMESPACES
+        or is_built_in_app(obj)
         or "kubernetes.io/bootstrapping" in labels_of(obj)
         or controller_of(obj) is not None
     )
@@ -78,7 +96,24 @@ def _build_name_miss(
         paths = [one.path for one in alike if one.obj is source] or [wanted.path]
         patch = tuple(step for path in paths for step in set_field(source, path, found.value))
         wanted = wanted._replace(patch=patch)
-    return Miss(Link.NAME, wanted, found, grade, reference.kind)
+    miss = Miss(Link.NAME, wanted, found, grade, reference.kind)
+    return miss.as_fact() if _is_taken(reference, candidate, references) else miss
+
+
+def _is_taken(reference: Reference, candidate: Obj, references: Sequence[Reference]) -> bool:
+    """Check whether a candidate belongs to another app, whose data or access it would share."""
+    source = reference.end.obj
+    if source is None or reference.kind in SHARED_KINDS:
+        return False
+    if reference.kind == VOLUME:
+        return bool(get(candidate, "spec", "claimRef"))
+    if reference.kind in ("ClusterRole", "ServiceAccount") and is_built_in(candidate):
+        return False
+    users = [one.end.obj for one in references if one.key == key_of(candidate) and one.end.obj]
+    if reference.kind == "ServiceAccount":
+        # A binding only says what the account may do.
+        users = [one for one in users if one["kind"] in TEMPLATES]
+    return any(uid_of(one) != uid_of(source) for one in users)
 
 
 def _build_namespace_miss(reference: Reference, homes: list[Obj], *, is_used: bool) -> Miss:
@@ -90,16 +125,22 @@ def _build_namespace_miss(reference: Reference, homes: list[Obj], *, is_used: bo
     if source and not reference.can_name_namespace:
         wanted = wanted._replace(path=("metadata", "namespace"), beside={})
     others = tuple(namespace_of(one) for one in homes[1:])
-    if is_used or is_built_in(candidate):
+    if is_used or others or is_built_in(candidate):
         # It may belong to another app that happens to use the same name.
         return Miss(Link.NAMESPACE, wanted, found, Grade.FACT, reference.kind, others)
     if "subjects" in path:
         # A route would also need a ReferenceGrant, or the consent of the Gateway.
         wanted = wanted.with_patch_to(found.value)
-    # A claim can move together with its volume.
-    if reference.kind == CLAIM or reference.kind not in UNIQUE_KINDS:
+    if _can_copy(candidate):
         found = found.with_patch_to(reference.namespace)
     return Miss(Link.NAMESPACE, wanted, found, Grade.LIKELY, reference.kind, others)
+
+
+def _can_copy(obj: Obj) -> bool:
+    """Check that a copy in another namespace would work, and bring no data or credentials there."""
+    if obj["kind"] == CLAIM:
+        return not get(obj, "spec", "volumeName")
+    return obj["kind"] not in ("Secret", *UNIQUE_KINDS)
 
 
 def list_keys(source: Obj) -> dict[str, str]:
@@ -108,9 +149,12 @@ def list_keys(source: Obj) -> dict[str, str]:
     return dict(sorted((key, field) for field in fields for key in source.get(field) or ()))
 
 
-def compare_key(wanted: End, source: Obj, used: Sequence[object]) -> Miss | None:
-    """Return the key of a ConfigMap or a Secret that comes nearest to one that it lacks."""
-    keys, key = list_keys(source), str(wanted.value)
+def compare_key(wanted: End, source: Obj, uses: Sequence[End]) -> Miss | None:
+    """Return the key of a ConfigMap or a Secret that comes nearest to one that it lacks.
+
+    `uses` are all the fields that name one of its keys.
+    """
+    keys, key, used = list_keys(source), str(wanted.value), [one.value for one in uses]
     if key in keys:
         return None
     if not keys:
@@ -121,6 +165,10 @@ def compare_key(wanted: End, source: Obj, used: Sequence[object]) -> Miss | None
     found = End(source, (keys[best], best), best, key_of="…")
     if near is None:
         return Miss(Link.KEY, wanted, found, Grade.FACT, others=tuple(spare[1:]))
+    owners = {uid_of(one.obj) for one in uses if one.value == best and one.obj}
+    if source["kind"] == "Secret" and owners - {uid_of(wanted.obj or source)}:
+        # It is another app's credential.
+        return Miss(Link.KEY, wanted, found, Grade.FACT)
     if best not in used and not source.get("immutable"):
         found = found._replace(patch=rename_key(found.path, key, keeps_old=True))
     return Miss(Link.KEY, wanted.with_patch_to(best), found, Grade.LIKELY)

@@ -98,6 +98,11 @@ class Miss(NamedTuple):
     noun: str = ""
     others: tuple[str, ...] = ()
 
+    def as_fact(self) -> Self:
+        """Keep both values, but no patch, because each of them may be meant."""
+        wanted, found = self.wanted.without_patch(), self.found.without_patch()
+        return self._replace(wanted=wanted, found=found, grade=Grade.FACT)
+
 
 def choose_nearest(misses: Iterable[Miss | None]) -> Miss | None:
     """Return the first of the misses that have the surest grade."""

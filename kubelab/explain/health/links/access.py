@@ -5,15 +5,23 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kubelab.api.credentials.users import SERVICE_ACCOUNT
+from kubelab.api.errors import ApiError
 from kubelab.api.helpers.links.names import is_built_in
 from kubelab.api.helpers.links.nearness import is_near
 from kubelab.api.helpers.links.record import End, Grade, Link, Miss, choose_nearest
 from kubelab.api.helpers.links.table import Reference, iter_paths, list_references, read_end
-from kubelab.api.objects import Obj, get, namespace_of
+from kubelab.api.kinds import Kind
+from kubelab.api.objects import Obj, get, name_of, namespace_of
 from kubelab.api.rbac.rules import AccessAttributes, rule_allows
 from kubelab.explain.health.clues import find_last_denial
 from kubelab.explain.health.inference import Stored
-from kubelab.explain.health.links.objects import find_author, find_name_miss, list_in, list_kind
+from kubelab.explain.health.links.objects import (
+    find_author,
+    find_name_miss,
+    list_authors,
+    list_in,
+    list_kind,
+)
 from kubelab.explain.health.links.services import REQUEST
 from kubelab.explain.health.problems import Problems
 from kubelab.explain.past import find_object
@@ -27,6 +35,10 @@ FIELDS = {
     "resources": ("full_resource", "resource"),
     "resourceNames": ("name", "name"),
 }
+VERBS = (
+    *("get", "list", "watch", "create", "update", "patch", "delete", "deletecollection"),
+    *("approve", "attest", "bind", "escalate", "impersonate", "proxy", "sign", "use"),
+)
 OPEN_RULE = Obj(verbs=("*",), apiGroups=("*",), resources=("*",), resourceNames=())
 
 
@@ -72,7 +84,11 @@ def _iter_binding_misses(
     for reference in (one for one in references if "roleRef" in one.end.path):
         role = find_object(stored.moment, reference.kind, reference.key)
         if any(_includes(one, access) for one in subjects):
-            yield from _iter_rule_misses(role, ask) if role else [find_name_miss(stored, reference)]
+            yield from (
+                _iter_rule_misses(stored, role, ask)
+                if role
+                else [find_name_miss(stored, reference)]
+            )
         elif any(rule_allows(one, ask) for one in get(role, "rules", default=())):
             yield from (_compare_subject(stored, one, access["user"]) for one in subjects)
 
@@ -94,8 +110,7 @@ def _compare_subject(stored: Stored, subject: Reference, user: str) -> Miss | No
     if len(fields) != 1:
         return None
     field = fields[0]
-    # An account that exists may be the one that the binding is for.
-    exists = find_object(stored.moment, "ServiceAccount", subject.key) is not None
+    exists = _may_be_meant(stored, subject)
     grade = Grade.FACT if exists else Grade.LIKELY
     if field == "name" and not is_near(subject.name, name):
         if exists or kind == "User":
@@ -111,6 +126,8 @@ def _compare_subject(stored: Stored, subject: Reference, user: str) -> Miss | No
         subject.end.holder, (*subject.end.path[:-1], field), own[field], describe(own), beside
     )
     found = End(REQUEST, (field,), other[field], describe(other), beside)
+    if exists:
+        return Miss(Link.SUBJECT, wanted, found, grade)
     if field == "kind":
         # Each kind of subject has its own API group, so the whole entry changes.
         entry = other if kind == "ServiceAccount" else {"kind": kind, "name": name}
@@ -120,7 +137,18 @@ def _compare_subject(stored: Stored, subject: Reference, user: str) -> Miss | No
     return Miss(Link.SUBJECT, wanted._replace(patch=patch), found, grade)
 
 
-def _iter_rule_misses(role: Obj, ask: AccessAttributes) -> Iterator[Miss]:
+def _may_be_meant(stored: Stored, subject: Reference) -> bool:
+    """Check whether a binding may be for the subject that it names. Users are not stored at all."""
+    if subject.kind != "ServiceAccount" or find_object(stored.moment, subject.kind, subject.key):
+        return True
+    references = (one for obj in list_authors(stored) for one in list_references(obj))
+    return any((one.kind, one.key) == (subject.kind, subject.key) for one in references)
+
+
+def _iter_rule_misses(stored: Stored, role: Obj, ask: AccessAttributes) -> Iterator[Miss]:
+    """Yield the values of a role's rules that grant nothing, and that nearly allow a request."""
+    if is_built_in(role):
+        return
     for path in iter_paths(role, "rules.*"):
         rule = get(role, *path)
         fields = [
@@ -132,12 +160,41 @@ def _iter_rule_misses(role: Obj, ask: AccessAttributes) -> Iterator[Miss]:
         attribute, noun = FIELDS[field]
         value, listed = getattr(ask, attribute), rule[field]
         found = End(REQUEST, (field.removesuffix("s"),), value)
-        near = [at for at, one in enumerate(listed) if is_near(one, value)]
-        if near and not (is_built_in(role) or namespace_of(role) == "kube-system"):
+        near = [
+            at
+            for at, one in enumerate(listed)
+            if is_near(one, value) and not _is_real(stored, rule, field, one, ask)
+        ]
+        if near:
             wanted = read_end(role, (*path, field, near[0])).with_patch_to(value)
-            yield Miss(Link.RULE, wanted, found, Grade.LIKELY, noun)
-        elif field == "apiGroups" and not is_built_in(role):
-            # The rule names the resource, which is in no group that it lists.
-            wanted = read_end(role, (*path, field)).with_patch_to([*listed, value])
-            grade = Grade.FACT if "*" in rule["resources"] else Grade.LIKELY
-            yield Miss(Link.RULE, wanted, found, grade, noun)
+            miss = Miss(Link.RULE, wanted, found, Grade.LIKELY, noun)
+            # The rule may be for a Secret that is still to come, and not for this one.
+            yield miss.as_fact() if (field, ask.resource) == ("resourceNames", "secrets") else miss
+        elif field == "apiGroups" and ask.full_resource in rule["resources"]:
+            if not any(_find_kind(stored, ask.resource, group) for group in listed):
+                wanted = read_end(role, (*path, field)).with_patch_to([*listed, value])
+                yield Miss(Link.RULE, wanted, found, Grade.LIKELY, noun)
+
+
+def _is_real(stored: Stored, rule: Obj, field: str, value: str, ask: AccessAttributes) -> bool:
+    """Check whether a value of a rule grants something as it is written."""
+    if field == "verbs":
+        return value in VERBS
+    if field == "apiGroups":
+        resources = (one.partition("/")[0] for one in rule["resources"])
+        return any(_find_kind(stored, one, value) for one in (ask.resource, *resources))
+    if field == "resources":
+        resource, _, subresource = value.partition("/")
+        kinds = (_find_kind(stored, resource, group) for group in (ask.group, *rule["apiGroups"]))
+        return any(kind and subresource in ("", *kind.subresources) for kind in kinds)
+    kind = _find_kind(stored, ask.resource, ask.group)
+    return kind is None or any(name_of(one) == value for one in list_kind(stored, kind.kind))
+
+
+def _find_kind(stored: Stored, resource: str, group: str) -> Kind | None:
+    """Return the kind that a group serves under exactly this plural, as RBAC compares them."""
+    try:
+        kind = stored.moment.row_of(f"{resource}.{group}".removesuffix("."))
+    except ApiError:
+        return None
+    return kind if (kind.plural, kind.group) == (resource, group) else None

@@ -1,7 +1,8 @@
 """Turn a likely miss into the commands that make its two ends agree.
 
-No command discards data or spells out a value of a Secret. An object that has the wrong name is
-copied and stays, a bound claim or volume is never recreated, and a claim moves with its volume.
+No command discards or moves data, or spells out a value of a Secret. An object that has the wrong
+name is copied and stays, and a bound claim or volume is never recreated. An object that a
+controller has made is left to that controller.
 """
 
 from __future__ import annotations
@@ -11,10 +12,10 @@ import shlex
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from kubelab.api.helpers.links.record import End, Grade, Link, Miss, Patch, set_field
+from kubelab.api.helpers.links.record import End, FieldPath, Grade, Link, Miss, Patch, set_field
 from kubelab.api.helpers.links.table import CLAIM, TEMPLATES, VOLUME, list_references
 from kubelab.api.helpers.status_conditions import is_ready
-from kubelab.api.objects import Obj, get, name_of, namespace_of, walk_leaves
+from kubelab.api.objects import Obj, get, name_of, namespace_of, owners_of, walk_leaves
 from kubelab.explain.health.inference import Stored, get_subject
 from kubelab.explain.health.links.wording import NOUNS, format_value, name_holder
 from kubelab.explain.health.problems import Problems
@@ -39,6 +40,12 @@ ASSIGNED: dict[str, tuple[str, ...]] = {
     "PriorityClass": ("globalDefault",),
 }
 DEFAULT_MARK = "is-default-class"
+# The labels and annotations by which a tool knows the objects that it may update or delete.
+MANAGER_MARKS = (
+    *("app.kubernetes.io/managed-by", "meta.helm.sh/", "helm.sh/", "argocd.argoproj.io/"),
+    *("kustomize.toolkit.fluxcd.io/", "helm.toolkit.fluxcd.io/", "applyset.kubernetes.io/"),
+    "kubectl.kubernetes.io/last-applied-configuration",
+)
 
 
 class Mend(NamedTuple):
@@ -80,15 +87,14 @@ def find_mend(problems: Problems, miss: Miss | None) -> Mend | None:
 def _build_mend(stored: Stored, miss: Miss, end: End, other: End) -> Mend | None:
     obj, who, value = end.obj or Obj(), name_holder(end), format_value(other.value)
     kind = obj["kind"]
-    if end.path == ("metadata", "namespace") and kind == CLAIM:
-        text = f"Move {who} to namespace {value}, which recreates it with the same volume."
-        return Mend(f"Move it to {value}", text, tuple(_iter_move(stored, obj, end)))
+    if owners_of(obj):
+        return None
     if end.path == ("metadata", "namespace"):
         text = f"Copy {who} to namespace {value}."
-        return Mend(f"Copy it to {value}", text, (_build_pipeline(obj, end.patch, "create"),))
+        return Mend(f"Copy it to {value}", text, (_build_copy(obj, end.patch),))
     if end.path == ("metadata", "name"):
         text = f"Copy {who} to the name {value}."
-        return Mend(f"Copy it as {value}", text, (_build_pipeline(obj, end.patch, "create"),))
+        return Mend(f"Copy it as {value}", text, (_build_copy(obj, end.patch),))
     label, text = _describe_change(miss, end, other)
     is_immutable = any(step in IMMUTABLE.get(kind, ()) for step in end.path)
     if not is_immutable:
@@ -172,16 +178,17 @@ def _iter_template_change(stored: Stored, owner: Obj, replace: str) -> Iterator[
             yield f"kubectl delete {_format_target(pod)} --ignore-not-found"
 
 
-def _iter_move(stored: Stored, claim: Obj, end: End) -> Iterator[str]:
-    """Move a claim. Its volume is reserved for the new one before the old one is deleted."""
-    name = get(claim, "spec", "volumeName")
-    if volume := find_object(stored.moment, VOLUME, name) if name else None:
-        reference = {"namespace": end.patch[0]["value"], "name": name_of(claim)}
-        patch = set_field(volume, ("spec", "claimRef"), reference)
-        yield f"kubectl patch {_format_target(volume)} {_format_patch(patch)}"
-    unbound = set_field(claim, ("metadata", "annotations"), None) if name else ()
-    yield _build_pipeline(claim, (*end.patch, *unbound), "create")
-    yield f"kubectl delete {_format_target(claim)}"
+def _build_copy(obj: Obj, patch: Patch) -> str:
+    """Return the command that creates a changed copy, which no tool or controller manages."""
+    marks: list[FieldPath] = [
+        ("metadata", field, key)
+        for field in ("labels", "annotations")
+        for key in get(obj, "metadata", field, default=())
+        if key.startswith(MANAGER_MARKS)
+    ]
+    marks += [("metadata", "finalizers")] if get(obj, "metadata", "finalizers") else []
+    removals = (op for path in marks for op in set_field(obj, path, None))
+    return _build_pipeline(obj, (*patch, *removals), "create")
 
 
 def _build_pipeline(obj: Obj, patch: Patch, verb: str) -> str:

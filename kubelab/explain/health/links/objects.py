@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from kubelab.api.errors import ApiError
 from kubelab.api.helpers.links.labels import Labeled
 from kubelab.api.helpers.links.names import compare_name
-from kubelab.api.helpers.links.record import Grade, Link, Miss
+from kubelab.api.helpers.links.record import End, FieldPath, Link, Miss
 from kubelab.api.helpers.links.table import (
     CLAIM,
     ROWS,
@@ -15,6 +15,7 @@ from kubelab.api.helpers.links.table import (
     VOLUME,
     Reference,
     get_pod_path,
+    iter_paths,
     list_references,
 )
 from kubelab.api.objects import Obj, controller_of, get, key_of, labels_of, name_of, namespace_of
@@ -58,18 +59,37 @@ def list_distinct_pods(pods: Iterable[Obj]) -> list[Obj]:
     return list({(namespace_of(one), *labels_of(one).items()): one for one in active}.values())
 
 
+def list_authors(stored: Stored) -> list[Obj]:
+    """Return the workloads and pods that do not come from another workload's template."""
+    objects = (obj for kind in TEMPLATES for obj in list_kind(stored, kind))
+    return [one for one in objects if get(controller_of(one), "kind") not in TEMPLATES]
+
+
 def iter_references(stored: Stored, kind: str) -> Iterator[Reference]:
     """Yield every reference to an object of a kind, but not again for a workload's own pods."""
     # That a volume is bound to a claim does not mean that anything uses the claim.
-    for source in (one for one in dict.fromkeys([*TEMPLATES, *ROWS]) if one != VOLUME):
-        for obj in list_kind(stored, source):
-            owner = get(controller_of(obj), "kind")
-            # The claims that a StatefulSet makes from its templates are named only by its pods.
-            has_own_claims = (kind, owner) == (CLAIM, "StatefulSet")
-            if source not in TEMPLATES or owner not in TEMPLATES or has_own_claims:
-                references = (one for one in list_references(obj) if one.kind == kind)
-                suffix = f"-{name_of(obj)}" * has_own_claims
-                yield from (one for one in references if one.name.endswith(suffix))
+    others = (one for one in ROWS if one not in (VOLUME, *TEMPLATES))
+    for obj in (*list_authors(stored), *(obj for one in others for obj in list_kind(stored, one))):
+        yield from (one for one in list_references(obj) if one.kind == kind)
+    for claim in list_kind(stored, CLAIM) if kind == CLAIM else ():
+        if template := find_claim_template(stored, claim):
+            owner, path = template
+            end = End(owner, (*path, "metadata", "name"), name_of(claim))
+            yield Reference(end, CLAIM, namespace_of(claim))
+        elif owner := controller_of(claim):
+            # A pod's ephemeral volume, or the disk of an operator's database.
+            end = End(Obj(kind=owner["kind"], metadata=owner), (), name_of(claim))
+            yield Reference(end, CLAIM, namespace_of(claim))
+
+
+def find_claim_template(stored: Stored, claim: Obj) -> tuple[Obj, FieldPath] | None:
+    """Return the StatefulSet and the template that a claim belongs to, even if it has no pods."""
+    stem, _, ordinal = name_of(claim).rpartition("-")
+    for owner in list_in(stored, "StatefulSet", namespace_of(claim)) if ordinal.isdecimal() else ():
+        for path in iter_paths(owner, "spec.volumeClaimTemplates.*"):
+            if stem == f"{get(owner, *path, 'metadata', 'name')}-{name_of(owner)}":
+                return owner, path
+    return None
 
 
 def find_name_miss(stored: Stored, reference: Reference) -> Miss | None:
@@ -81,5 +101,5 @@ def find_name_miss(stored: Stored, reference: Reference) -> Miss | None:
     if miss and miss.link is Link.NAMESPACE and reference.kind == "Service":
         if key_of(miss.found.obj) in stored.served:
             # It is where its pods are, so a copy elsewhere would select nothing.
-            return miss._replace(found=miss.found.without_patch(), grade=Grade.FACT)
+            return miss.as_fact()
     return miss

@@ -10,9 +10,12 @@ from kubelab.api.helpers.links.record import End, FieldPath, Grade, Link, Miss, 
 from kubelab.api.helpers.links.table import iter_paths, read_end
 from kubelab.api.helpers.links.values import Port
 from kubelab.api.objects import Obj, get, namespace_of
+from kubelab.explain.health.doubts import list_declared_ports
 from kubelab.explain.health.inference import Stored
+from kubelab.explain.health.links.intent import weigh_label
 from kubelab.explain.health.links.objects import list_in, read_pod_labels
 from kubelab.explain.past import find_object
+from kubelab.network.dns.resolver import PORT as DNS_PORT
 from kubelab.network.policy import get_pod_info, parse_policy
 
 CONNECTION = "the connection"
@@ -34,7 +37,7 @@ def find_policy_miss(stored: Stored, gate: Obj) -> Miss | None:
     for policy in list_in(stored, "NetworkPolicy", namespace_of(pod)):
         if getattr(parse_policy(policy), direction) is None:
             continue
-        own = _compare_labels(policy, ("spec", "podSelector"), read_pod_labels(stored, pod))
+        own = _compare_labels(stored, policy, ("spec", "podSelector"), read_pod_labels(stored, pod))
         # A policy for other pods is no candidate, unless a slip keeps it from selecting this one.
         if any(one is None or one.grade is not Grade.LIKELY for one in own):
             continue
@@ -46,9 +49,11 @@ def find_policy_miss(stored: Stored, gate: Obj) -> Miss | None:
     return choose_nearest(misses)
 
 
-def _compare_labels(policy: Obj, path: FieldPath, candidate: labels.Labeled) -> Differences:
+def _compare_labels(
+    stored: Stored, policy: Obj, path: FieldPath, candidate: labels.Labeled
+) -> Differences:
     unmet = labels.list_unmet(labels.read_selector(policy, path), candidate.labels)
-    return [labels.compare_label(Link.PEER, one, candidate) for one in unmet]
+    return [weigh_label(stored, labels.compare_label(Link.PEER, one, candidate)) for one in unmet]
 
 
 def _iter_peer_differences(
@@ -61,10 +66,12 @@ def _iter_peer_differences(
         namespace = find_object(stored.moment, "Namespace", namespace_of(peer))
         if "ipBlock" in entry or peer is None or namespace is None:
             continue
-        pods = _compare_labels(policy, (*path, "podSelector"), read_pod_labels(stored, peer))
+        pods = _compare_labels(
+            stored, policy, (*path, "podSelector"), read_pod_labels(stored, peer)
+        )
         if "namespaceSelector" in entry:
             candidate = labels.read_labels(namespace)
-            yield pods + _compare_labels(policy, (*path, "namespaceSelector"), candidate)
+            yield pods + _compare_labels(stored, policy, (*path, "namespaceSelector"), candidate)
         elif namespace_of(peer) == namespace_of(policy):
             yield pods
 
@@ -82,6 +89,9 @@ def _compare_ports(policy: Obj, rule: FieldPath, port: Port, server: Obj | None)
             allowed.append(Port(policy, (*path, "port"), port.number, protocol))
         elif isinstance(first, int):
             allowed.append(Port(policy, (*path, "port"), first, protocol))
+        elif any(name == first for name, *_ in named):
+            # The server has this port too, so the rule is meant for that one.
+            continue
         elif near := [name for name in names if is_near(first, name)]:
             wanted = read_end(policy, (*path, "port")).with_patch_to(near[0])
             found = End(CONNECTION, ("port",), near[0])
@@ -89,13 +99,17 @@ def _compare_ports(policy: Obj, rule: FieldPath, port: Port, server: Obj | None)
     if not paths or any(one[2:] == port[2:] for one in allowed):
         return []
     miss = values.compare_ports(Link.POLICY_PORT, port, allowed)
-    return [choose_nearest([*misses, miss and _turn_to_policy(miss, rule, port)])]
+    return [choose_nearest([*misses, miss and _turn_to_policy(miss, rule, port, server)])]
 
 
-def _turn_to_policy(miss: Miss, rule: FieldPath, port: Port) -> Miss:
+def _turn_to_policy(miss: Miss, rule: FieldPath, port: Port, server: Obj | None) -> Miss:
     """Put the policy's end first. Only a protocol is taken for a slip, and the old one stays."""
     wanted, found = miss.found.without_patch(), miss.wanted
-    if isinstance(found.value, int):
+    declared = list_declared_ports(server) if server else []
+    protocols = [one.get("protocol") for one in declared if one["containerPort"] == port.number]
+    # A server may offer both protocols, and the rule only one. But lookups always need UDP.
+    is_served = wanted.value in protocols and (port.number, port.protocol) != (DNS_PORT, "UDP")
+    if isinstance(found.value, int) or is_served:
         return miss._replace(wanted=wanted, found=found, grade=Grade.FACT)
     count = len(get(wanted.obj, *rule, "ports"))
     entry = {"port": port.number, "protocol": port.protocol}

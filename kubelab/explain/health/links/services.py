@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from itertools import takewhile
 from typing import NamedTuple
 
 from kubelab.api.helpers.links import labels, values
-from kubelab.api.helpers.links.record import End, Grade, Link, Miss, choose_nearest
+from kubelab.api.helpers.links.record import End, FieldPath, Grade, Link, Miss, choose_nearest
 from kubelab.api.helpers.links.table import CONTAINERS, get_pod_path, iter_paths, read_end
 from kubelab.api.helpers.links.values import Port
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of, walk_leaves
 from kubelab.explain.health.clues import list_open_ports
 from kubelab.explain.health.doubts import find_target_port, list_declared_ports
 from kubelab.explain.health.inference import Stored, find_selected_workload, get_subject, is_active
+from kubelab.explain.health.links.intent import weigh_label
 from kubelab.explain.health.links.objects import (
     find_author,
     iter_references,
@@ -22,7 +24,8 @@ from kubelab.explain.health.links.objects import (
 )
 from kubelab.explain.health.problems import Problem, Problems
 from kubelab.explain.readers.milestones import get_workload
-from kubelab.explain.records.origins import find_last_write
+from kubelab.explain.records.origins import find_last_write, iter_writes
+from kubelab.sim.records.passages import Outcome
 from kubelab.sim.records.reason_names import Reason
 
 PROGRAM, REQUEST = "the program", "the request"
@@ -53,15 +56,27 @@ def find_service_miss(problems: Problems, service: Obj, problem: Problem) -> Mis
 
 
 def _has_new_program(problems: Problems, service: Obj, pod: object) -> bool:
-    """Check whether a pod's workload was edited after its Service, whose port then is no slip."""
+    """Check whether a pod's program was replaced after its Service, whose port then is no slip."""
     author = find_author(problems.stored, pod) if isinstance(pod, Obj) else None
     if author is None or get(author, "metadata", "generation", default=1) == 1:
         return False
     cluster, event = problems.cluster, problems.event
-    edited, written = (
-        find_last_write(cluster, get_subject(one), event) for one in (author, service)
+    written = find_last_write(cluster, get_subject(service), event)
+    writes = iter_writes(cluster, get_subject(author), event)
+    return any(
+        _is_part_of_program(change.path)
+        for one in takewhile(lambda one: one.events[0] > written, writes)
+        if one.outcome == Outcome.STORED and one.old
+        for change in one.requested
     )
-    return edited > written
+
+
+def _is_part_of_program(path: FieldPath) -> bool:
+    """Check for a whole container, or for its image, command or arguments."""
+    if "containers" not in path:
+        return False
+    field = path[path.index("containers") + 2 :][:1]
+    return field in ((), ("image",), ("command",), ("args",))
 
 
 def find_selector_miss(problems: Problems, service: Obj) -> Miss | None:
@@ -76,6 +91,7 @@ def find_selector_miss(problems: Problems, service: Obj) -> Miss | None:
         if namespace_of(pod) == namespace
     ]
     near = compare_selector(service, candidates, list_in(stored, "Service", namespace))
+    near = weigh_label(stored, near)
     if near and near.found.patch and _is_repeated(stored, near.wanted):
         near = near._replace(wanted=near.wanted.without_patch())
     others = [pod for pod in pods if namespace_of(pod) != namespace]
@@ -108,12 +124,13 @@ def compare_selector(
         if is_taken and name_of(service) in get(service, *SELECTOR).values():
             # The Service's own name confirms its selector, so these are the pods of another app.
             continue
-        if is_taken:
-            miss = miss._replace(found=miss.found.without_patch())
         app = get_workload(candidate.pod) or name_of(candidate.pod)
         is_namesake = f"{name_of(service)}-".startswith(f"{app}-")
-        if miss.grade is Grade.LIKELY or is_namesake or app in get(service, *SELECTOR).values():
-            misses[app] = miss
+        is_meant = is_namesake or app in get(service, *SELECTOR).values()
+        if miss.grade is Grade.LIKELY or is_meant:
+            # Pods that another Service selects keep their labels, and may be another app's.
+            kept = miss._replace(found=miss.found.without_patch()) if is_meant else miss.as_fact()
+            misses[app] = kept if is_taken else miss
         elif not is_taken and _has_target_port(service, candidate):
             # A pod that shares no label with the selector is no nearer than any other.
             if miss.found.value is not None or demands[1:]:

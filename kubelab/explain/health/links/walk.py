@@ -29,13 +29,14 @@ from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_
 from kubelab.explain.health.clues import find_container, list_open_ports
 from kubelab.explain.health.inference import Stored
 from kubelab.explain.health.links import access, policies, services
+from kubelab.explain.health.links.intent import weigh_label, weigh_taint
 from kubelab.explain.health.links.objects import (
     find_author,
+    find_claim_template,
     find_name_miss,
     iter_references,
     list_distinct_pods,
     list_in,
-    list_kind,
     read_pod_labels,
 )
 from kubelab.explain.health.problems import IN_PROGRAM, Problem, Problems
@@ -108,8 +109,8 @@ def _iter_reference_misses(stored: Stored, obj: Obj, reason: str) -> Iterator[Mi
         yield find_name_miss(stored, reference)
         if reference.keys and (source := find_object(stored.moment, reference.kind, reference.key)):
             users = (one for one in iter_references(stored, reference.kind))
-            used = [key.value for one in users if one.key == reference.key for key in one.keys]
-            yield from (names.compare_key(key, source, used) for key in reference.keys)
+            uses = [key for one in users if one.key == reference.key for key in one.keys]
+            yield from (names.compare_key(key, source, uses) for key in reference.keys)
 
 
 def _iter_pod_misses(problems: Problems, pod: Obj, problem: Problem) -> Iterator[Miss | None]:
@@ -144,11 +145,11 @@ def _iter_placement_misses(
     if not wanted:
         selector = labels.read_set(author, get_pod_path(author, "spec", "nodeSelector"))
         path = get_pod_path(author, "spec", "affinity", "nodeAffinity", REQUIRED)
-        yield _compare_nodes(author, path, nodes, selector)
+        yield weigh_label(stored, _compare_nodes(author, path, nodes, selector))
     for node in wanted if "TaintToleration" in plugins else ():
         if taint := taints[name_of(node)]:
             index = parse_taints(node["spec"]["taints"]).index(taint)
-            yield labels.compare_tolerations(author, node, taint, index)
+            yield weigh_taint(stored, labels.compare_tolerations(author, node, taint, index))
     if "VolumeBinding" in plugins:
         yield from _iter_volume_misses(stored, pod, nodes)
     if "InterPodAffinity" in plugins:
@@ -183,7 +184,8 @@ def _iter_volume_misses(stored: Stored, pod: Obj, nodes: list[Obj]) -> Iterator[
         for volume in stored.list_kind(VOLUME):
             is_free = not (name or get(volume, "spec", "claimRef"))
             if name_of(volume) == name or (is_free and get_storage_class_name(volume) == own):
-                yield _compare_nodes(volume, ("spec", "nodeAffinity", "required"), nodes)
+                miss = _compare_nodes(volume, ("spec", "nodeAffinity", "required"), nodes)
+                yield weigh_label(stored, miss)
 
 
 def _iter_affinity_misses(stored: Stored, author: Obj) -> Iterator[Miss | None]:
@@ -199,7 +201,7 @@ def _iter_affinity_misses(stored: Stored, author: Obj) -> Iterator[Miss | None]:
         candidates = [read_pod_labels(stored, pod) for pod in placed]
         miss = labels.compare_labels(Link.POD_LABEL, demands, candidates)
         # Any other app's pods have some value for a label such as `app`.
-        yield miss if miss and miss.grade is Grade.LIKELY else None
+        yield weigh_label(stored, miss) if miss and miss.grade is Grade.LIKELY else None
 
 
 def _iter_topology_misses(author: Obj, nodes: list[Obj]) -> Iterator[Miss | None]:
@@ -223,7 +225,14 @@ def _iter_claim_misses(stored: Stored, claim: Obj) -> Iterator[Miss | None]:
     if own and own.get("provisioner") != NO_PROVISIONER:
         return
     volumes = stored.list_kind(VOLUME)
-    yield values.compare_volumes(claim, holder, path, volumes)
+    miss = values.compare_volumes(claim, holder, path, volumes)
+    if miss and "labels" in miss.found.path:
+        miss = weigh_label(stored, miss)
+    elif miss and miss.noun == "class" and miss.grade is Grade.LIKELY and own:
+        # Two classes that both exist are meant to differ.
+        other = find_object(stored.moment, "StorageClass", str(miss.found.value or ""))
+        miss = miss.as_fact() if other else miss
+    yield miss
     # A class that only pairs claims with volumes need not exist as an object.
     if all(get_storage_class_name(one) != get_storage_class_name(claim) for one in volumes):
         for reference in list_references(holder):
@@ -235,14 +244,11 @@ def _iter_claim_misses(stored: Stored, claim: Obj) -> Iterator[Miss | None]:
 
 def _locate_claim(stored: Stored, claim: Obj) -> tuple[Obj, tuple[str | int, ...]]:
     """Return the StatefulSet and the template that a claim's spec comes from, or the claim."""
-    stem = name_of(claim).rpartition("-")[0]
-    for owner in list_kind(stored, "StatefulSet"):
-        for path in iter_paths(owner, "spec.volumeClaimTemplates.*"):
-            name = f"{get(owner, *path, 'metadata', 'name')}-{name_of(owner)}"
-            own = get(owner, *path, "spec", "storageClassName")
-            is_current = own in (None, get(claim, "spec", "storageClassName"))
-            if (namespace_of(owner), name) == (namespace_of(claim), stem) and is_current:
-                return owner, (*path, "spec")
+    if template := find_claim_template(stored, claim):
+        owner, path = template
+        own = get(owner, *path, "spec", "storageClassName")
+        if own in (None, get(claim, "spec", "storageClassName")):
+            return owner, (*path, "spec")
     return claim, ("spec",)
 
 

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable
+from functools import lru_cache
 from pathlib import Path, PurePosixPath
 
+from kubelab.api.credentials.search import Credential, find_credentials
 from kubelab.api.formats.manifests import decode_text
 
-# A credential is recognized by its beginning, so that large files are not read twice.
-HEAD_BYTES = 32_000
+# No work file has room for a larger file.
+MAX_SEARCHED_BYTES = 50_000_000
+MIN_CACHED_BYTES = 200_000
 # A shorter value may occur in another text by chance.
 MIN_SECRET_LENGTH = 8
 KEY_NAME = re.compile(
@@ -17,14 +20,7 @@ KEY_NAME = re.compile(
     r"|.*\.(?:p12|pfx|jks|keystore|kdbx|ppk|ovpn|keychain-db|tfstate)",
     re.I,
 )
-KEY_TEXT = re.compile(
-    r"^-----BEGIN [A-Z ]*PRIVATE KEY|^PuTTY-User-Key-File|\"private_key\": *\"-----BEGIN"
-    r"|^ *aws_secret_access_key *=|Secret access key\r?$",
-    re.M,
-)
-KUBECONFIG = re.compile(r"""^ *"?kind"?: *"?Config\b""", re.M)
-LOGIN = re.compile(r"""^ *"?(?:token|password|client-key-data|id-token)"?: *(\S+)""", re.M)
-PEM_KEY = re.compile(r"-----BEGIN [A-Z ]*PRIVATE KEY.*?(?:-----END [A-Z ]*-----|\Z)", re.S)
+SECRET_MANIFEST = re.compile(r"""kind["']? *: *["']?Secret\b""")
 # Lessons have files with such names too, as the input of `kubectl create secret`.
 SUSPECT_NAME = re.compile(
     r"(?:.*[ ._-])?(?:passwords?|passwd|credentials?|secrets?|tokens?|api[_-]?keys?|logins)"
@@ -48,39 +44,59 @@ def has_key_name(name: str) -> bool:
     return KEY_NAME.fullmatch(PurePosixPath(name).name) is not None
 
 
-def is_key(name: str, path: Path) -> bool:
-    """Check whether a file is a private key, a password store or a kubeconfig with a login."""
+def is_key(name: str, path: Path, known: Iterable[str] = ()) -> bool:
+    """Check whether a file on disk has a key or a login that none of the `known` texts has."""
     try:
-        with path.open("rb") as file:
-            head = file.read(HEAD_BYTES)
+        status = path.stat()
+        if status.st_size > MAX_SEARCHED_BYTES:
+            return has_key_name(name)
+        if status.st_size < MIN_CACHED_BYTES:
+            keys = find_keys(name, path.read_bytes())
+        else:
+            keys = _search_large_file(name, path.absolute(), status.st_size, status.st_mtime_ns)
     except OSError:
-        head = b""  # The caller reports that it cannot be read.
-    return is_key_data(name, head)
+        return has_key_name(name)  # The caller reports that it cannot be read.
+    return bool(omit_known(keys, known))
 
 
-def is_key_data(name: str, data: bytes) -> bool:
-    """Do the same for the contents of a file."""
-    if has_key_name(name):
-        return True
+@lru_cache(maxsize=256)
+def _search_large_file(name: str, path: Path, *_version: int) -> set[Credential]:
+    """Read each version of a file once, although Binder saves the work after every change."""
+    return find_keys(name, path.read_bytes())
+
+
+def is_key_data(name: str, data: bytes, known: Iterable[str] = ()) -> bool:
+    """Do the same as `is_key` for the contents of a file."""
+    return bool(omit_known(find_keys(name, data), known))
+
+
+def find_keys(name: str, data: bytes) -> set[Credential]:
+    """Return the credentials for which a task refuses a file, and a work file leaves it out."""
     if name.endswith((".ipynb", ".py")):
-        return False
-    text = decode_text(data[:HEAD_BYTES])
-    return bool(KEY_TEXT.search(text) or (KUBECONFIG.search(text) and LOGIN.search(text)))
+        return set()
+    text = decode_text(data)
+    credentials = find_credentials(text)
+    if has_key_name(name):
+        return credentials or {Credential("key", "".join(text.split()))}
+    if credentials and SECRET_MANIFEST.search(text):
+        # Writing a pull secret with a made-up password is a common exercise.
+        return {one for one in credentials if one.kind != "registry login"}
+    return credentials
 
 
-def list_secrets(text: str) -> set[str]:
-    """Return the PEM keys and the logins in a key's file, or else its whole text."""
-    logins = [value.strip("\"',") for value in LOGIN.findall(text)]
-    secrets = [*PEM_KEY.findall(text), *(one for one in logins if len(one) >= MIN_SECRET_LENGTH)]
-    return set(secrets or [text])
-
-
-def has_new_secret(text: str, known: Iterable[str]) -> bool:
-    """Check whether a key's file has a secret that none of some other texts has."""
-    # An editor may change the indentation and the line endings.
-    others = ["".join(one.split()) for one in known]
-    secrets = ("".join(one.split()) for one in list_secrets(text))
-    return not all(any(secret in other for other in others) for secret in secrets)
+def omit_known(credentials: set[Credential], known: Iterable[str]) -> set[Credential]:
+    """Return the credentials that none of some texts has. The texts are read only if needed."""
+    for text in known if credentials else ():
+        # A task's statement gives a password in a sentence.
+        letters, others = "".join(text.split()), find_credentials(text)
+        credentials = {
+            one
+            for one in credentials - others
+            if not (len(one.value) >= MIN_SECRET_LENGTH and one.value in letters)
+        }
+        if not credentials:
+            break
+    return credentials
 
 
 def is_suspect(name: str) -> bool:

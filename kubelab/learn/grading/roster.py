@@ -37,6 +37,11 @@ COPY_MARK = re.compile(
 )
 MIN_MOODLE_COLUMNS = 6
 MAX_SUMMARY_ROWS = 3
+# `Sum` and `Mean` are missing, because they are also people's names.
+SUMMARY = re.compile(
+    r"(?:(?:grand|class|sub) ?)?(?:totals?|average|median)(?: (?:of )?students)?"
+    r"|summe|gesamt|ergebnis|durchschnitt|totale|totaal|moyenne|promedio"
+)
 
 
 @dataclass(eq=False)
@@ -121,7 +126,7 @@ class Roster:
             others = [n for n, heading in enumerate(sheet.header) if heading.strip() and n != seed]
         for line, row in sheet.rows.items():
             lms_id = re.sub(r"^\D+|[.,]0{1,2}$|\D", "", get_cell(row, id_column))
-            if self.lms and not lms_id:
+            if (self.lms and not lms_id) or (not self.lms and _is_summary_row(row)):
                 continue
             names = [get_cell(row, full), f"{get_cell(row, first)} {get_cell(row, last)}".strip()]
             names += [get_cell(row, column) for column in others]
@@ -146,6 +151,12 @@ class Roster:
 def is_points_row(row: list[str]) -> bool:
     """Recognize the row in which Canvas lists the maximum of each assignment."""
     return "pointspossible" in map(normalize_heading, row)
+
+
+def _is_summary_row(row: list[str]) -> bool:
+    """Recognize a row such as `Total,25`, which has a label and otherwise only numbers."""
+    words = [word for word in _split_plain(" ".join(row)) if not word.isdecimal()]
+    return SUMMARY.fullmatch(" ".join(words)) is not None
 
 
 def _score_header(row: list[str]) -> int:

@@ -53,6 +53,7 @@ PACK_ITEM = re.compile(r"^kind: *(?:Task|Question|Incident)\s*$", re.M)
 WORK_LINK = re.compile(r"/play(?:\.html)?(?:\?[^\s#]*)?#[\w-]{8,}", re.ASCII)
 # Each is searched separately, because one kind of quotes can contain the other.
 ARGUMENTS = (r'(?<=")[^"\n]+(?=")', r"(?<=')[^'\n]+(?=')", r"(?<= -[fk] )[\w./-]+")
+SETUP_FIELD = re.compile(r"^(?:files|start|break|since|then):(.*(?:\n(?:[ -].*)?)*)", re.M)
 WORD = re.compile(r"[\w-]+")
 PATH = re.compile(r"[\w./\\-]+")
 IMPORT = re.compile(r"^\s*(?:from +([\w.]+) +)?(?:import|%run) +([\w., ]+)", re.M)
@@ -113,6 +114,16 @@ class WorkFinder:
             if name not in self.found and archives.is_archive(name):
                 self._search_archive(name)
         return self.found
+
+    def iter_pack_texts(self) -> Iterator[str]:
+        """Yield the tasks among the files, and the files that they hand out or start from."""
+        for name in self.files:
+            if not (name.endswith(YAML_SUFFIXES) and PACK_ITEM.search(text := self._read(name))):
+                continue
+            yield text
+            for path in PATH.findall("\n".join(SETUP_FIELD.findall(text))):
+                path = posixpath.normpath(posixpath.join(posixpath.dirname(name), path))
+                yield from map(self._read, [path] if path in self.files else self._list_below(path))
 
     def _add(self, names: Iterable[str]) -> None:
         new = [name for name in names if name not in self.found]

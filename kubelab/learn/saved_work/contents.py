@@ -9,14 +9,15 @@ from __future__ import annotations
 import json
 import re
 from base64 import b64encode
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator
 from contextlib import suppress
 from itertools import batched
 from pathlib import Path
 from typing import NamedTuple
 
-from kubelab.api.credentials import private_files, signing, x509
-from kubelab.api.formats.manifests import decode_file
+from kubelab.api.credentials import private_files
+from kubelab.api.credentials.search import find_credentials
+from kubelab.api.formats.manifests import decode_file, decode_text
 from kubelab.learn.packs.results import sides
 from kubelab.learn.packs.results.progress_entries import Entry
 from kubelab.learn.saved_work import inner_folders, selection, work_file
@@ -29,7 +30,8 @@ from kubelab.learn.tasks.snapshots import Snapshot
 from kubelab.sim.host.storage import TASK_MARKER
 from kubelab.views.core.controls.journal import FILES, TASK_FILES
 
-PASTED_KEY = "a pasted key"
+# The name of a typed line or an editor's text, which is not a file.
+PASTED_KEY = "a pasted key or login"
 SETTING_NAME = re.compile(rb"^\s*(?:export )?[\w.-]+\s*=\s*(?=[^=])")
 BASE64_LINE_LENGTH = 76
 
@@ -62,10 +64,15 @@ def inspect_work(work: Work, folder: Path) -> Contents:
     texts = [one.text for one in private if one.name != PASTED_KEY]
     credentials: dict[str, set[str]] = {}
     for copy in private:
-        if copy.name != PASTED_KEY or private_files.has_new_secret(copy.text, texts):
+        if copy.name != PASTED_KEY or private_files.omit_known(find_credentials(copy.text), texts):
             credentials.setdefault(copy.name, set()).add(copy.item)
-    members = [*work.files.values(), *work.task_records.values()]
-    members += work_file.format_progress(work).values()
+    members = work.files | work.task_records | work_file.format_progress(work)
+    # The copies only say where a credential came from. What none of them explains, such as a key in
+    # a notebook's cell, is listed under the name of the member that has it.
+    texts = [one.text for one in private]
+    for name, data in members.items():
+        if private_files.omit_known(find_credentials(decode_text(data)), texts):
+            credentials.setdefault(name, set())
     read = [one for one in copies if one.is_from_notebook_folder]
     omitted = dict(work.omitted)
     for name in work.omitted:
@@ -73,13 +80,13 @@ def inspect_work(work: Work, folder: Path) -> Contents:
         namesakes = [one for one in read if f"/{name}".endswith(f"/{one.name}")]
         # The folder may have thousands of unrelated files, so only the likely keys are opened.
         may_be_key = "/" not in name or name.endswith((".pem", ".key"))
-        if may_be_key and private_files.is_key(name, folder / name):
+        if may_be_key and private_files.is_key_data(name, _read(folder / name)):
             omitted[name] = selection.CREDENTIAL
         is_private = selection.may_hold_credentials(name, omitted[name])
         data = _read(folder / name) if namesakes or is_private else b""
         if any(one in private or one.text == decode_file(data) for one in namesakes):
             del omitted[name]
-        elif is_private and _has_values(members, data):
+        elif is_private and _has_values(members.values(), data):
             # A command has copied or encoded it, and has since been undone.
             del omitted[name]
             credentials.setdefault(name, set()).update(
@@ -93,17 +100,8 @@ def inspect_work(work: Work, folder: Path) -> Contents:
 
 
 def _is_private(copy: Copy) -> bool:
-    if copy.name == PASTED_KEY or private_files.is_key_data(copy.name, _encode(copy.text)):
-        secrets = private_files.list_secrets(copy.text)
-        return copy.is_from_notebook_folder or not all(map(_is_simulated, secrets))
-    return private_files.is_suspect(copy.name)
-
-
-def _is_simulated(secret: str) -> bool:
-    """Recognize a key of the terminal's `openssl`, which has more primes than a real one."""
-    with suppress(ValueError):
-        return len(x509.read_private_key(secret).parts) == signing.PRIME_COUNT
-    return False
+    has_private_name = private_files.has_key_name(copy.name) or private_files.is_suspect(copy.name)
+    return has_private_name or bool(find_credentials(copy.text))
 
 
 def _iter_copies(work: Work) -> Iterator[Copy]:
@@ -119,7 +117,7 @@ def _iter_copies(work: Work) -> Iterator[Copy]:
             with suppress(ValueError):
                 works += saved_notebooks.read_works(data)
         else:
-            yield Copy(path, decode_file(data[: private_files.HEAD_BYTES]))
+            yield Copy(path, decode_file(data))
     for item, entry in [*work.entries.items(), *((one.item, one.entry) for one in works)]:
         yield from _iter_recorded_copies(item, entry)
 
@@ -158,11 +156,11 @@ def _iter_action_copies(item: str, action: str) -> Iterator[Copy]:
                 for name, contents in json.loads(text).items():
                     if isinstance(contents, str) and not name.endswith("/"):
                         yield Copy(name, contents, item, kind == FILES)
-            case [str(), str(text), *_] if private_files.KEY_TEXT.search(text):
+            case [str(), str(text), *_]:
                 yield Copy(PASTED_KEY, text, item)
 
 
-def _has_values(members: Sequence[bytes], data: bytes) -> bool:
+def _has_values(members: Collection[bytes], data: bytes) -> bool:
     """Check whether some members have all the values in a file, as they are or in base64."""
 
     def is_present(text: bytes) -> bool:

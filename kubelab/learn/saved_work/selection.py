@@ -11,7 +11,7 @@ from pathlib import Path
 
 from kubelab.api.credentials import private_files
 from kubelab.learn.packs import course
-from kubelab.learn.saved_work.belonging import WorkFinder
+from kubelab.learn.saved_work.belonging import YAML_SUFFIXES, WorkFinder
 
 CREDENTIAL, DRIVE, UNRELATED = "may hold credentials", "a mounted drive", "not part of the work"
 DOUBTFUL = "may be an answer, or may be personal"
@@ -66,12 +66,14 @@ class Selection:
         find_work = cache(finder.find)
         chosen = set()
         for name, path in files.items():
+            # A task, or an answer to it, may be a manifest with the teacher's sample key.
+            known = finder.iter_pack_texts() if name.endswith(YAML_SUFFIXES) else ()
             if name in self.added:
                 chosen.add(name)
             elif self.scope is Scope.WORK and not (self.is_added(name) or name in find_work()):
                 # The student must learn that an answer stays behind, and can then add it.
                 self.omitted[name] = DOUBTFUL if finder.is_doubtful(name) else UNRELATED
-            elif private_files.is_key(name, path) or (
+            elif private_files.is_key(name, path, known) or (
                 private_files.is_suspect(name) and not (find_work() and name in finder.named)
             ):
                 self.omitted[name] = CREDENTIAL

@@ -14,7 +14,7 @@ import errno
 import os
 import stat
 import sys
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
@@ -45,6 +45,8 @@ TOO_LARGE = f"it is larger than {MAX_FILE_BYTES // 10**6} MB"
 FOLDER_FULL = f"a task's folder is limited to {MAX_FILES} files and {MAX_BYTES // 10**6} MB"
 INVALID_NAME = "its name is not valid on every system"
 FOREIGN_KEY = "it holds a private key or a login, and you will hand in what a task reads"
+
+type ListTexts = Callable[[], Iterable[str]]
 
 
 class RefusedError(OSError):
@@ -87,9 +89,9 @@ def digest_edits(deleted: Iterable[str], edited: Mapping[str, bytes]) -> str:
 
 
 @contextmanager
-def open_folder(base: Path, name: str, starting: Collection[str] = ()) -> Iterator[DiskFolder]:
+def open_folder(base: Path, name: str, list_given: ListTexts = tuple) -> Iterator[DiskFolder]:
     """Create, lock and read a task folder. One that cannot be written is still read."""
-    folder = DiskFolder(base, name, starting)
+    folder = DiskFolder(base, name, list_given)
     with ExitStack() as stack:
         try:
             marker = folder.locate(TASK_MARKER)
@@ -105,7 +107,7 @@ def open_folder(base: Path, name: str, starting: Collection[str] = ()) -> Iterat
 
 
 class DiskFolder:
-    """A task folder while it is open. `starting` has the texts that the task hands out.
+    """A task folder while it is open. `list_given` returns the texts that come from the pack.
 
     Attributes:
         files: The contents of the student's files.
@@ -116,8 +118,8 @@ class DiskFolder:
         has_new_state: Whether the files have changed since the marker that was read.
     """
 
-    def __init__(self, base: Path, name: str, starting: Collection[str] = ()) -> None:
-        self.base, self.name, self._starting = base, name, starting
+    def __init__(self, base: Path, name: str, list_given: ListTexts = tuple) -> None:
+        self.base, self.name, self._list_given = base, name, list_given
         self.marker = Marker()
         self.files: dict[str, bytes] = {}
         self.unread: dict[str, str] = {}
@@ -215,7 +217,7 @@ class DiskFolder:
             return False
         versions = [self.read_version(one) for one in self.marker.versions if one.name == name]
         texts = map(decode_file, filter(None, [*self.files.values(), *versions]))
-        return private_files.has_new_secret(decode_file(data), [*self._starting, *texts])
+        return private_files.is_key_data(name, data, [*self._list_given(), *texts])
 
     def _record_change(self, name: str) -> None:
         data, marker = self.files.get(name), self.marker

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Callable, Container, Iterator, Mapping
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
@@ -60,6 +60,8 @@ class TaskFolder:
     Attributes:
         preview: The files of a notebook's unrestored work, which are shown instead of the disk's.
         end_preview: Called before one of those changes. It must reset `preview`.
+        list_given: Returns what else the task gives the student, such as its statement. A key or
+            a login in those texts, or in the starting files, is not foreign.
     """
 
     def __init__(
@@ -68,11 +70,12 @@ class TaskFolder:
         self.starting = dict(starting)
         self.preview: dict[str, str] | None = None
         self.end_preview: Callable[[], object] = lambda: None
+        self.list_given: Callable[[], Iterable[str]] = tuple
         self._task, self._seed = task, seed
         self._base = find_base() if on_disk and not is_static() else None
         self._name = f"{TASKS_FOLDER}/{choose_folder_name(task, seed)}"
         # The folder as it was last opened.
-        self._disk = DiskFolder(Path(), self._name, self.starting.values())
+        self._disk = DiskFolder(Path(), self._name, self._list_pack_texts)
         self._disk.problem = "this task has no folder"
         # What was on disk the last time, with the starting files that could not be written.
         self._stored: dict[str, str] = {}
@@ -236,6 +239,9 @@ class TaskFolder:
         """Add a file to a notice, whose template has the fields `names` and `reason`."""
         self._notices.setdefault((template, reason), []).append(name)
 
+    def _list_pack_texts(self) -> list[str]:
+        return [*self.starting.values(), *self.list_given()]
+
     def _get_files(self) -> dict[str, str]:
         files = {**self._stored, **self._unsaved}
         return {name: text for name, text in sorted(files.items()) if text is not None}
@@ -247,7 +253,7 @@ class TaskFolder:
             yield self._disk
             return
         self._base = self._follow_rename(self._base)
-        with open_folder(self._base, self._name, self.starting.values()) as disk:
+        with open_folder(self._base, self._name, self._list_pack_texts) as disk:
             snapshots.catch_up(disk, self._list_lost_states() if disk.is_new else offered)
             self._catch_up(disk)
             yield disk

@@ -2,23 +2,24 @@
 
 The folder is the original. Before each input, whatever differs is copied into the terminal and
 recorded, so a replay needs no folder. Afterward, only what that input has changed is written back.
-Undo and Rewind change the terminal without an input, and so never reach the folder.
+Undo and Rewind change the terminal without an input, and so never reach the folder. Only Stop takes
+back a write, because it undoes the whole line that has made it.
 """
 
 from __future__ import annotations
 
 import json
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from posixpath import basename
 
-from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.clusterlike import ClusterLike, TerminalLike
 from kubelab.learn.tasks.disk import FOREIGN_KEY
 from kubelab.learn.tasks.folder import KEY_NOT_READ, NOT_SAVED, TaskFolder
 from kubelab.sim.running.interrupts import SignalShield
 from kubelab.tools.terminal.computer import HOME
 from kubelab.tools.terminal.session import TerminalSession
-from kubelab.views.core.controls.journal import TASK_FILES, Entry, Journal, RestoreView
+from kubelab.views.core.controls.journal import TASK_FILES, Checkpoint, Entry, Journal, RestoreView
 
 # A record stores a binary file at five times its size, so a few screenshots would make the progress
 # file too large to grade. One of medium size enters the terminal only when a command names it.
@@ -51,12 +52,19 @@ class FolderJournal(Journal):
         self.on_write: Callable[[], object] = lambda: None
         # Every file that the task has had. A cell can write others into a fork's terminal.
         self._names: set[str] = set()
+        # The earlier text of each file that the current line has changed, or None if it is new.
+        self._replaced: dict[str, str | None] = {}
         terminal.keep_task_files()
         self.install()
 
     def read_files(self) -> dict[str, str]:
         """Return the task's files as the terminal has them."""
         return self.terminal.read_task_files(self.files)
+
+    def read_named_files(self, session: TerminalLike, line: str) -> Mapping[str, str | None]:
+        if self.folder is None:
+            return {}
+        return session.read_notebook_files(line, is_refused=self.folder.is_foreign_key)
 
     def load_files(self, command: str = "") -> None:
         """Bring the terminal up to date with the folder, for the command that comes next."""
@@ -158,11 +166,29 @@ class FolderJournal(Journal):
                 self.folder.notify(NOT_SAVED, path, "it is outside the home directory")
         if changes:
             with SignalShield():
+                # A text from the editor or from a control stays, whatever happens next.
+                if entries[-1].kind == "feed":
+                    self._replaced = {n: self.files.get(n) for n in changes} | self._replaced
                 self.folder.write(changes)
                 self.files = self.folder.read()
             self.on_write()
         if edited and edited.removeprefix(f"{HOME}/") in self.folder.unsaved:
             self.terminal.is_save_in_memory = True
+
+    def rolling_back(
+        self, label: str = "", restore_view: RestoreView = None
+    ) -> AbstractContextManager[Checkpoint | None]:
+        self._replaced = {}
+        return super().rolling_back(label, restore_view)
+
+    def roll_back(self, checkpoint: Checkpoint) -> None:
+        with SignalShield():
+            super().roll_back(checkpoint)
+            replaced, self._replaced = self._replaced, {}
+            if replaced and self.folder:
+                self.folder.write(replaced)
+                self.files = self.folder.read()
+                self.on_write()
 
     def prepare_fork(self, fork: ClusterLike) -> None:
         """Let a fork work on the same files. Its own terminal allows every fault."""

@@ -82,7 +82,7 @@ class TaskSession(TaskCommands):
         }
         on_disk = is_kept and self.item.kind != QUESTION
         self.folder = TaskFolder(self.item.id, sitting.seed, starting, on_disk=on_disk)
-        self.folder.end_preview = self._end_preview
+        self.folder.end_preview, self.folder.list_given = self._end_preview, self._list_given
         # The notebook's unrestored work, while it is open instead of the folder's.
         self._preview: NotebookWork | None = None
         # Whether the seed is the running notebook's, because the learner has none.
@@ -97,6 +97,11 @@ class TaskSession(TaskCommands):
         self._releases: set[str] = set()
         self._work = self._describe_work()
         self._recorded_files = self.journal.files
+
+    def _list_given(self) -> list[str]:
+        """Return the statement and the Secrets with which the task starts."""
+        secrets = self.journal.stage.before.moment.list("Secret")
+        return [self.item.text, *(str(one.get("data")) for one in secrets)]
 
     def _connect_journal(self) -> None:
         self.journal.folder = self.folder

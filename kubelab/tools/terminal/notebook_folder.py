@@ -14,7 +14,7 @@ from __future__ import annotations
 import os
 import posixpath
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from fnmatch import fnmatchcase
 from pathlib import Path
@@ -54,6 +54,8 @@ TOO_MANY = f"is over the limit of {MAX_PATHS:,} files and folders for one comman
 # The text of each file by its relative path, or None to remove its copy. A folder ends in a slash.
 # A downloaded manifest has its URL in place of a path.
 Copies = Mapping[str, str | None]
+# Checks whether a file, given by its name and text, has a key from outside a task.
+KeyCheck = Callable[[str, str], bool]
 
 
 class RefusedPathError(Exception):
@@ -63,19 +65,25 @@ class RefusedPathError(Exception):
 class FolderReader:
     """Works out the `copies` that the commands of one input need, and in a cell their `loans`.
 
-    A task `refuses_keys` with a RefusedKeyError, because its copies become part of a hand-in.
+    A task passes `is_refused`, because its copies become part of a hand-in. A command that needs
+    such a file raises RefusedKeyError.
     """
 
     max_bytes = MAX_BYTES
 
     def __init__(
-        self, computer: Computer, folder: Path, *, in_cell: bool = False, refuses_keys: bool = False
+        self,
+        computer: Computer,
+        folder: Path,
+        *,
+        in_cell: bool = False,
+        is_refused: KeyCheck | None = None,
     ) -> None:
         self.computer, self.files = computer, computer.process.files
         self.root = Path(os.path.realpath(folder))
         self.copies: dict[str, str | None] = {}
         self.loans: dict[str, str] = {}
-        self._in_cell, self._refuses_keys = in_cell, refuses_keys
+        self._in_cell, self._is_refused = in_cell, is_refused
         self._downloader = None if in_cell else Downloader(computer, self.copies)
         disabled = [
             name for name in uses.STAND_INS if in_cell or name in computer.disabled_commands
@@ -237,14 +245,12 @@ class FolderReader:
         # The notebook's folder may be Downloads, so `.` and `*` say little about what is wanted.
         is_unnamed = path in (HOME, f"{HOME}/*") and use != uses.KUSTOMIZATION
         if private := [name for name in texts if is_unnamed and self._is_private(name)]:
-            rule = (
-                "" if self._refuses_keys else " Such a file is copied only if a command names it."
-            )
+            rule = "" if self._is_refused else " Such a file is copied only if a command names it."
             self._remarks.notices.append(
                 f"did not copy {_format_names(list(map(_get_name, private)), MAX_LISTED)}, which "
                 f"may hold credentials.{rule}"
             )
-        keys = [name for name in texts if self._refuses_keys and self._is_key(name)]
+        keys = [name for name, text in texts.items() if self._is_foreign_key(name, text)]
         for key in keys:
             # The terminal's own file of that name, such as a throwaway key, takes its place.
             if key not in private and not self._has_own_file(key):
@@ -271,6 +277,11 @@ class FolderReader:
         real = self._locate(path)
         # A link can give a key another name.
         return private_files.has_key_name(path) or private_files.is_key(real.name, real)
+
+    def _is_foreign_key(self, path: str, text: str) -> bool:
+        if self._is_refused is None or not self._is_key(path):
+            return False
+        return any(self._is_refused(name, text) for name in (path, self._locate(path).name))
 
     def _locate(self, path: str) -> Path:
         """Return the real place of one of the terminal's paths. Raises RefusedPathError."""

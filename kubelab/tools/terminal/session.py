@@ -46,7 +46,13 @@ from kubelab.tools.terminal.computer import (
     ExtraCommand,
 )
 from kubelab.tools.terminal.files import TerminalFiles, read_host_files
-from kubelab.tools.terminal.notebook_folder import Copies, FolderReader, lend_files, store_copies
+from kubelab.tools.terminal.notebook_folder import (
+    Copies,
+    FolderReader,
+    KeyCheck,
+    lend_files,
+    store_copies,
+)
 from kubelab.tools.terminal.preview import Page
 from kubelab.tools.terminal.state import describe_state
 
@@ -670,12 +676,12 @@ class TerminalSession:
         for path, text in texts.items():
             self.write_file(path, text)
 
-    def read_notebook_files(self, text: str, *, refuses_keys: bool = False) -> Copies:
+    def read_notebook_files(self, text: str, *, is_refused: KeyCheck | None = None) -> Copies:
         """Read what typed lines need from the notebook's folder, to pass to `receive_files`.
 
         Only a notebook's own command line may call this, and never during a replay.
         """
-        return self._read_folder(text, in_cell=False, refuses_keys=refuses_keys)[0]
+        return self._read_folder(text, in_cell=False, is_refused=is_refused)[0]
 
     def report_refusal(self, text: str, reason: str) -> None:
         """Show lines as if they had been typed, and why they do not run."""
@@ -694,13 +700,13 @@ class TerminalSession:
         return self._read_folder(text, in_cell=True)
 
     def _read_folder(
-        self, text: str, *, in_cell: bool, refuses_keys: bool = False
+        self, text: str, *, in_cell: bool, is_refused: KeyCheck | None = None
     ) -> tuple[Copies, Mapping[str, str]]:
         if not self._computer.shell.paused:
             return {}, {}
         try:
             reader = FolderReader(
-                self._computer, Path.cwd(), in_cell=in_cell, refuses_keys=refuses_keys
+                self._computer, Path.cwd(), in_cell=in_cell, is_refused=is_refused
             )
         except FileNotFoundError:
             return {}, {}

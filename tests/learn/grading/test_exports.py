@@ -532,3 +532,9 @@ def test_brightspace_may_put_a_number_before_the_name(form):
     for listed, student in ((), name), ((name,), name), ((name, number), number):
         parsed = lms.parse_name(exported, False, listed.__contains__)
         assert (parsed.student, parsed.file) == (student, file)
+
+
+@pytest.mark.parametrize("last", ["Total,,", "TOTAL:,2,35", ",Total: 2,", "Class average,,17.5"])
+def test_a_row_of_totals_is_no_student(last):
+    Path("a.csv").write_text(f"student,id,seed\nTotal Smith,1,17\nSum,2,18\n{last}\n")
+    assert [one.name for one in Roster(Path("a.csv")).members] == ["Total Smith", "Sum"]

@@ -6,6 +6,7 @@ import json
 import random
 import re
 import shutil
+import textwrap
 import zipfile
 from contextlib import suppress
 from pathlib import Path
@@ -13,6 +14,7 @@ from pathlib import Path
 import pytest
 
 from kubelab import Cluster, learn, views
+from kubelab.api.credentials.private_files import is_key_data
 from kubelab.learn.grading.assignment import load_assignment
 from kubelab.learn.packs.results import progress
 from kubelab.learn.playground.session import Playground
@@ -20,7 +22,7 @@ from kubelab.learn.tasks import file_tabs
 from kubelab.learn.tasks.disk import DiskFolder
 from kubelab.learn.workspace import student
 from kubelab.views.core.controls.control import Refused
-from kubelab.views.core.controls.journal import Journal, get_journal
+from kubelab.views.core.controls.journal import get_journal
 from tests.learn.tasks.classroom import format_notebook, grade, open_buttons
 from tests.support.page import Page
 from tests.support.tiers import mark_others
@@ -217,6 +219,134 @@ def test_a_command_does_not_go_on_without_a_folders_key(host):
     assert "privkey.pem" in ada.cluster.get("Secret", "s")["data"]
 
 
+def encode(text):
+    return base64.b64encode(text.encode()).decode()
+
+
+def as_secret(field, value):
+    return f"apiVersion: v1\nkind: Secret\nmetadata: {{name: s}}\n{field}:\n  tls.key: {value}\n"
+
+
+def as_block(text):
+    return "|\n" + textwrap.indent(text, "    ")
+
+
+LOGIN = {"kind": "Config", "users": [{"user": {"token": KEY_MARK}}]}
+CLUSTERS = "clusters:\n" + f"- cluster: {{certificate-authority-data: {'QUJD' * 500}}}\n" * 20
+CREDENTIALS = {
+    "key": KEY,
+    "kubeconfig": KUBECONFIG.format(KEY_MARK),
+    "large kubeconfig": CLUSTERS + KUBECONFIG.format(KEY_MARK),
+    "kubeconfig in JSON": json.dumps(LOGIN),
+    "embedded key": f"kind: Config\nusers:\n- user: {{client-key-data: {encode(KEY)}}}\n",
+    "encrypted key": KEY.replace("-\n", "-\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES,0A\n\n", 1),
+    "registry": json.dumps({"auths": {"a.example": {"auth": encode(f"ada:{KEY_MARK}")}}}, indent=1),
+}
+LAYOUTS = {
+    "plain": str,
+    "indented": lambda text: textwrap.indent(text, "  "),
+    "late": lambda text: "# A comment.\n" * 60_000 + text,
+    "Windows": lambda text: "\ufeff" + text.replace("\n", "\r\n"),
+    "old Mac": lambda text: text.replace("\n", "\r"),
+    "JSON": lambda text: json.dumps({"a": text}),
+    "JSON in JSON": lambda text: json.dumps([json.dumps([text]).replace("/", "\\/")]),
+    "Secret's text": lambda text: as_secret("stringData", as_block(text)),
+    "Secret's data": lambda text: as_secret("data", encode(text)),
+    "wrapped data": lambda text: as_secret("data", as_block(textwrap.fill(encode(text), 76))),
+    "Secret in JSON": lambda text: json.dumps({"kind": "Secret", "data": {"a": encode(text)}}),
+}
+MANIFESTS = [name for name in LAYOUTS if "Secret" in name or "data" in name]
+FORMS = [
+    ("large kubeconfig", "plain"),
+    ("key", "Secret's data"),
+    ("registry", "plain"),
+    ("key", "Secret's text"),
+    ("kubeconfig in JSON", "plain"),
+]
+FORMS += [(a, b) for a in CREDENTIALS for b in LAYOUTS if (a, b) not in FORMS]
+
+
+def is_refused(credential, layout):
+    """A pull secret is an exercise's usual answer, so it is only listed."""
+    return not (credential == "registry" and layout in MANIFESTS)
+
+
+def test_a_credential_is_recognized_in_any_layout():
+    for credential, layout in FORMS:
+        data = LAYOUTS[layout](CREDENTIALS[credential]).encode()
+        assert is_key_data("a.yaml", data) == is_refused(credential, layout), (credential, layout)
+        assert not is_key_data("a.yaml", data, known=[CREDENTIALS[credential]])
+        other = CREDENTIALS["key"].replace(KEY_MARK, "AnotherKeyThatIsKnown")
+        assert is_key_data("a.yaml", data, known=[other]) == is_refused(credential, layout)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        as_secret("stringData", as_block(KEY.replace(KEY_MARK, "..."))),
+        as_secret("stringData", as_block(KEY.replace(KEY_MARK, "<your key here>"))),
+        as_secret("data", encode("a password that is only a password")),
+        KEY.replace("PRIVATE KEY", "CERTIFICATE"),
+        'grep -- "-----BEGIN PRIVATE KEY-----" tls.key',
+        KUBECONFIG.format("REDACTED"),
+        KUBECONFIG.format("$TOKEN"),
+        '{"auths": {"a.example": {}}, "credsStore": "desktop"}',
+    ],
+)
+def test_what_only_resembles_a_key_is_accepted(text):
+    assert not is_key_data("a.yaml", text.encode())
+
+
+@pytest.mark.parametrize(("credential", "layout"), mark_others(FORMS, "sweep", keep=5))
+def test_a_credential_in_any_layout_is_refused_or_listed(credential, layout):
+    text, ada = LAYOUTS[layout](CREDENTIALS[credential]), Student("challenge")
+    write({"beside.yaml": text, HOME / "inside.yaml": text})
+    for name in ("beside.yaml", "inside.yaml"):
+        ada.type(f"kubectl apply -f {name}; cp {name} /tmp/")
+    tab = file_tabs.save_tab(ada.task.session, {"name": "tab.yaml", "text": text})
+    included = find_names(learn.save_work("../work.zip").plain(), "Included")
+    if is_refused(credential, layout):
+        assert tab["error"] and not included
+        assert not has_mark(Path("../work.zip").read_bytes(), KEY_MARK)
+    else:
+        assert all(name in included for name in ("beside.yaml", "inside.yaml", "tab.yaml"))
+    if layout not in ("late", "old Mac"):
+        ada.type(f"cat > /dev/null <<'END'\n{text}\nEND")
+        assert ID in find_names(learn.save_work("../work.zip").plain(), "Included")
+
+
+@pytest.mark.parametrize("name", ["mine.ipynb", "mine.py"])
+def test_a_key_in_code_is_listed(name):
+    code = f'import kubelab\nKEY = """{KEY}"""'
+    cell = {"cell_type": "code", "source": code.splitlines(keepends=True), "outputs": []}
+    write({name: json.dumps({"cells": [cell]}, indent=1) if name == "mine.ipynb" else code})
+    Student("practice").type(CREATE)
+    assert name in find_names(learn.save_work("../work.zip").plain(), "Included")
+
+
+@pytest.mark.parametrize("source", ["terminal", "handout", "cluster", "statement"])
+def test_a_manifest_may_have_a_key_of_the_terminal_or_the_pack(source):
+    setup_key = KEY.replace(KEY_MARK, "TheKeyOfTheTasksSetup")
+    task = TASK.replace("{nodes: 1}", "{nodes: 1, do: kubectl apply -f setup.yaml}")
+    write({"week/one.yaml": task.replace("`s`.", "`s` with the password tall-grass.")})
+    write({"week/setup.yaml": as_secret("data", encode(setup_key)).replace("name: s", "name: t")})
+    ada = Student("challenge")
+    ada.type(OPENSSL.format("/tmp/made.key"))
+    keys = {"terminal": ada.task.journal.terminal.read_file("/tmp/made.key")}
+    keys |= {"handout": PACK_KEY, "cluster": setup_key}
+    if source == "statement":
+        text = json.dumps({"auths": {"a.example": {"auth": encode("ada:tall-grass")}}})
+    else:
+        text = as_secret("data", encode(keys[source]))
+    write({"beside.yaml": text, HOME / "inside.yaml": text})
+    for name in ("beside.yaml", "inside.yaml"):
+        assert text in ada.type(f"clear; cat {name}")
+    assert not file_tabs.save_tab(ada.task.session, {"name": "tab.yaml", "text": text})["error"]
+    report = learn.save_work("../work.zip", add=["week"]).plain()
+    assert "week/setup.yaml" in zipfile.ZipFile("../work.zip").namelist()
+    assert "inside.yaml" not in find_names(report, "Not included")
+
+
 def test_the_workbench_shows_a_refusal():
     page = Page(Student("challenge").cluster.show())
     reply = page.ask("type", kind="feed", text="cat privkey.pem")
@@ -314,7 +444,9 @@ def test_the_keys_of_the_terminal_and_the_pack_are_work(loses_marker):
 
 def test_a_pasted_key_is_reported():
     Student("practice").type(f"cat > /tmp/a <<EOF\n{PACK_KEY}EOF")
-    assert "a pasted key (in your work on week/one)" in learn.save_work("../work.zip").plain()
+    assert (
+        "a pasted key or login (in your work on week/one)" in learn.save_work("../work.zip").plain()
+    )
 
 
 def test_a_key_whose_text_was_pasted_is_not_called_omitted():
@@ -331,7 +463,6 @@ def test_an_earlier_attempt_with_a_key_keeps_its_mark_until_it_is_erased(monkeyp
         shutil.copy("privkey.pem", HOME)
     with monkeypatch.context() as earlier:
         earlier.setattr(DiskFolder, "is_foreign_key", lambda *_: False)
-        earlier.setattr(Journal, "read_named_files", lambda _, s, line: s.read_notebook_files(line))
         ada.type(f"{CREATE} --from-file=privkey.pem --from-file=prod.env")
         assert ada.task.check()
     ada = Student("challenge")

@@ -150,6 +150,19 @@ def test_a_task_reopens_as_it_was_left(seed, open_task):
 
 
 @pytest.mark.parametrize("open_task", [learn.practice, learn.challenge])
+@pytest.mark.parametrize("is_after", [False, True])
+def test_a_line_that_is_interrupted_while_it_saves_keeps_no_file(open_task, is_after):
+    task = open_task(ID)
+    type_line(task, "echo old > changed; echo old > deleted")
+    before = describe(task)
+    with pressing_stop(DiskFolder, "write", 1, is_after=is_after):
+        type_line(task, f"{SOLVE}; echo new > changed; echo new > created; rm deleted; skip 8s")
+    assert describe(task) == before
+    assert task.session.folder.read() == {"changed": "old\n", "deleted": "old\n"}
+    assert not check_agreement(task, open_task)
+
+
+@pytest.mark.parametrize("open_task", [learn.practice, learn.challenge])
 @pytest.mark.parametrize("way", ["line", "second line", "own command", "terminal view"])
 def test_an_interrupted_line_is_undone(open_task, way, monkeypatch):
     # The views that other tests have left open would use up the steps before the signal.

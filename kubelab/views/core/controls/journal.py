@@ -404,7 +404,7 @@ class Journal:
 
     def read_named_files(self, session: TerminalLike, line: str) -> Mapping[str, str | None]:
         """Read the files beside the notebook that a line needs, and that this record may hold."""
-        return session.read_notebook_files(line, refuses_keys=self.is_handed_in)
+        return session.read_notebook_files(line)
 
     def perform(self, kind: str, text: str | None, mode: str = "") -> tuple[str, int]:
         """Apply and record one input, and return its output and exit status."""

@@ -53,6 +53,12 @@ class NetworkPolicyPort(NamedTuple):
     last: int = 0
     name: str = ""
 
+    def has_number(self, number: int, protocol: str, server: PodInfo | None) -> bool:
+        """Check whether it includes a port of a server, apart from its own protocol."""
+        if self.name:
+            return server is not None and (self.name, protocol, number) in server.ports
+        return not self.first or self.first <= number <= self.last
+
     def __str__(self) -> str:
         numbers = f"{self.first}-{self.last}" if self.last > self.first else self.first
         text = f"{self.name or numbers or 'any'}/{self.protocol}"
@@ -151,7 +157,7 @@ def _parse_rules(rules: Any, side: str) -> tuple[PolicyRule, ...]:
     return tuple(
         PolicyRule(
             tuple(_parse_peer(entry) for entry in rule[side]) if rule.get(side) else None,
-            tuple(_parse_port(entry) for entry in rule["ports"]) if rule.get("ports") else None,
+            tuple(parse_port(entry) for entry in rule["ports"]) if rule.get("ports") else None,
         )
         for rule in rules or ()
     )
@@ -169,7 +175,7 @@ def _parse_peer(entry: Obj) -> NetworkPolicyPeer:
     )
 
 
-def _parse_port(entry: Obj) -> NetworkPolicyPort:
+def parse_port(entry: Obj) -> NetworkPolicyPort:
     protocol, port = entry.get("protocol") or "TCP", entry.get("port")
     if isinstance(port, str):
         return NetworkPolicyPort(protocol, name=port)
@@ -258,12 +264,8 @@ class PolicyStore:
     def _matches_port(
         self, entry: NetworkPolicyPort, server: str, port: int, protocol: str
     ) -> bool:
-        if entry.protocol != protocol:
-            return False
-        if entry.name:
-            pod = self.pods.get(server)
-            return pod is not None and (entry.name, protocol, port) in pod.ports
-        return not entry.first or entry.first <= port <= entry.last
+        is_included = entry.has_number(port, protocol, self.pods.get(server))
+        return is_included and entry.protocol == protocol
 
     def _find_miss(self, entry: NetworkPolicyPeer, namespace: str, address: str) -> str:
         """Return what keeps an address from matching a peer, or an empty string if it matches."""

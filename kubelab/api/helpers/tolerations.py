@@ -55,16 +55,18 @@ def parse_tolerations(rows: Iterable[Mapping[str, Any]] | None) -> tuple[Tolerat
     )
 
 
+def list_differing_fields(toleration: Toleration, taint: Taint) -> tuple[str, ...]:
+    """Return the fields that keep a toleration from matching a taint."""
+    key, operator, value, effect, _ = toleration
+    fields: tuple[str, ...] = ("key",) if key and key != taint.key else ()
+    if operator != "Exists" and (operator not in ("", "Equal") or value != taint.value):
+        fields += ("value",)
+    return (*fields, "effect") if effect and effect != taint.effect else fields
+
+
 def tolerates_taint(toleration: Toleration, taint: Taint) -> bool:
     """Check whether a toleration matches a taint."""
-    key, operator, value, effect, _ = toleration
-    if effect and effect != taint.effect:
-        return False
-    if key and key != taint.key:
-        return False
-    if operator == "Exists":
-        return True
-    return operator in ("", "Equal") and value == taint.value
+    return not list_differing_fields(toleration, taint)
 
 
 def is_tolerated(tolerations: Iterable[Toleration], taint: Taint) -> bool:

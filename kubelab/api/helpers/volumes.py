@@ -6,7 +6,8 @@ Upstream: k8s.io/component-helpers/storage/volume and pkg/controller/volume/pers
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from enum import StrEnum
 
 from kubelab.api import quantity
 from kubelab.api.objects import (
@@ -33,6 +34,32 @@ NO_PROVISIONER = "kubernetes.io/no-provisioner"
 SELECTED_NODE = "volume.kubernetes.io/selected-node"
 OLD_CLASS = "volume.beta.kubernetes.io/storage-class"
 DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class"
+
+
+class Mismatch(StrEnum):
+    """A field in which a volume does not offer what a claim asks for."""
+
+    DELETED = "deletionTimestamp"
+    CLAIM_REF = "claimRef"
+    SIZE = "size"
+    CLASS = "class"
+    ATTRIBUTES = "volumeAttributesClassName"
+    MODE = "volumeMode"
+    ACCESS = "access modes"
+    SELECTOR = "selector"
+
+
+# The controller's errors for a volume that a claim requests by name, whatever its labels.
+NAMED_VOLUME_ERRORS = {
+    Mismatch.DELETED: 'the volume is marked for deletion "{name}"',
+    Mismatch.SIZE: "requested PV is too small",
+    Mismatch.CLASS: "storageClassName does not match",
+    Mismatch.ATTRIBUTES: "volumeAttributesClassName does not match",
+    Mismatch.MODE: "incompatible volumeMode",
+    Mismatch.ACCESS: "incompatible accessMode",
+}
+# A volume that is reserved for a claim need not match it in these.
+WAIVED_BY_RESERVATION = (Mismatch.ACCESS, Mismatch.SELECTOR)
 
 
 def get_storage_class_name(obj: Obj) -> str:
@@ -104,21 +131,31 @@ def is_volume_bound_to_claim(volume: Obj, claim: Obj) -> bool:
     return bool(same and ref.get("uid") in (None, "", uid_of(claim)))
 
 
+def iter_mismatches(volume: Obj, claim: Obj) -> Iterator[Mismatch]:
+    """Yield each field that keeps a volume from a claim. Binding and explanations both use this."""
+    if volume["metadata"].get("deletionTimestamp"):
+        yield Mismatch.DELETED
+    if get(volume, "spec", "claimRef") and not is_volume_bound_to_claim(volume, claim):
+        yield Mismatch.CLAIM_REF
+    if get_capacity_bytes(volume) < get_requested_bytes(claim):
+        yield Mismatch.SIZE
+    if get_storage_class_name(volume) != get_storage_class_name(claim):
+        yield Mismatch.CLASS
+    if _get_attributes_class(volume) != _get_attributes_class(claim):
+        yield Mismatch.ATTRIBUTES
+    if _get_volume_mode(volume) != _get_volume_mode(claim):
+        yield Mismatch.MODE
+    if not _has_access_modes(volume, claim):
+        yield Mismatch.ACCESS
+    selector = get(claim, "spec", "selector")
+    if selector and not compile_selector(selector).matches(labels_of(volume)):
+        yield Mismatch.SELECTOR
+
+
 def check_volume_satisfies_claim(volume: Obj, claim: Obj) -> str:
     """Return why a volume requested by name cannot satisfy a claim, or "" if it can."""
-    if volume["metadata"].get("deletionTimestamp"):
-        return f'the volume is marked for deletion "{name_of(volume)}"'
-    if get_capacity_bytes(volume) < get_requested_bytes(claim):
-        return "requested PV is too small"
-    if get_storage_class_name(volume) != get_storage_class_name(claim):
-        return "storageClassName does not match"
-    if _get_attributes_class(volume) != _get_attributes_class(claim):
-        return "volumeAttributesClassName does not match"
-    if _get_volume_mode(volume) != _get_volume_mode(claim):
-        return "incompatible volumeMode"
-    if not has_access_modes(volume, claim):
-        return "incompatible accessMode"
-    return ""
+    errors = filter(None, map(NAMED_VOLUME_ERRORS.get, iter_mismatches(volume, claim)))
+    return next(errors, "").format(name=name_of(volume))
 
 
 def _get_volume_mode(obj: Obj) -> str:
@@ -129,7 +166,7 @@ def _get_attributes_class(obj: Obj) -> str:
     return str(get(obj, "spec", "volumeAttributesClassName", default=""))
 
 
-def has_access_modes(volume: Obj, claim: Obj) -> bool:
+def _has_access_modes(volume: Obj, claim: Obj) -> bool:
     """Check whether a volume offers every access mode that a claim requests."""
     offered = get(volume, "spec", "accessModes", default=NOTHING)
     return all(mode in offered for mode in get(claim, "spec", "accessModes", default=NOTHING))
@@ -140,30 +177,13 @@ def find_matching_volume(claim: Obj, volumes: Iterable[Obj], *, delayed: bool) -
 
     If binding is `delayed`, only pre-bound volumes are considered.
     """
-    selector = compile_selector(get(claim, "spec", "selector"))
     fitting = []
     for volume in volumes:
-        if get_capacity_bytes(volume) < get_requested_bytes(claim) or _get_volume_mode(
-            volume
-        ) != _get_volume_mode(claim):
-            continue
-        if _get_attributes_class(volume) != _get_attributes_class(claim):
-            continue
-        if volume["metadata"].get("deletionTimestamp"):
-            continue
+        mismatches = iter_mismatches(volume, claim)
         if get(volume, "spec", "claimRef"):
-            if is_volume_bound_to_claim(volume, claim):
+            if all(one in (*WAIVED_BY_RESERVATION, Mismatch.CLASS) for one in mismatches):
                 return volume
-            continue
-        if (
-            delayed
-            or get_storage_phase(volume) != "Available"
-            or get_storage_class_name(volume) != get_storage_class_name(claim)
-        ):
-            continue
-        if get(claim, "spec", "selector") and not selector.matches(labels_of(volume)):
-            continue
-        if has_access_modes(volume, claim):
+        elif not delayed and get_storage_phase(volume) == "Available" and not any(mismatches):
             fitting.append(volume)
     return min(
         fitting,
@@ -192,25 +212,26 @@ def explain_mismatches(claim: Obj, volumes: Iterable[Obj], storage_class: Obj | 
 
 def _explain_mismatch(volume: Obj, claim: Obj) -> str:
     phase, ref = get_storage_phase(volume), get(volume, "spec", "claimRef")
-    selector = get(claim, "spec", "selector")
-    if volume["metadata"].get("deletionTimestamp"):
-        return "is being deleted"
-    if phase in ("Released", "Failed"):
+    mismatch = next(iter_mismatches(volume, claim), None)
+    if mismatch is not Mismatch.DELETED and phase in ("Released", "Failed"):
         return f"is {phase} and still refers to its old claim"
-    if ref and not is_volume_bound_to_claim(volume, claim):
-        return f"is {'bound to' if phase == 'Bound' else 'reserved for'} claim {ref.get('name')}"
-    if get_capacity_bytes(volume) < get_requested_bytes(claim):
-        wanted = get(claim, "spec", "resources", "requests", "storage")
-        return f"has only {get(volume, 'spec', 'capacity', 'storage')} of the requested {wanted}"
-    if _get_volume_mode(volume) != _get_volume_mode(claim):
-        return f"has the volumeMode {_get_volume_mode(volume)}"
-    if _get_attributes_class(volume) != _get_attributes_class(claim):
-        return "has another volumeAttributesClassName"
-    if not has_access_modes(volume, claim):
-        return f"offers only {', '.join(get(volume, 'spec', 'accessModes', default=NOTHING))}"
-    if selector and not compile_selector(selector).matches(labels_of(volume)):
-        return "does not match the claim's selector"
-    return ""
+    match mismatch:
+        case Mismatch.DELETED:
+            return "is being deleted"
+        case Mismatch.CLAIM_REF:
+            state = "bound to" if phase == "Bound" else "reserved for"
+            return f"is {state} claim {ref.get('name')}"
+        case Mismatch.SIZE:
+            size = get(volume, "spec", "capacity", "storage")
+            wanted = get(claim, "spec", "resources", "requests", "storage")
+            return f"has only {size} of the requested {wanted}"
+        case Mismatch.MODE:
+            return f"has the volumeMode {_get_volume_mode(volume)}"
+        case Mismatch.ACCESS:
+            return f"offers only {', '.join(get(volume, 'spec', 'accessModes', default=NOTHING))}"
+        case Mismatch.SELECTOR:
+            return "does not match the claim's selector"
+    return f"has another {mismatch}" if mismatch else ""
 
 
 def build_deletion_error(volume: Obj) -> str:

@@ -174,6 +174,14 @@ def get_subjects(user: str, groups: tuple[str, ...]) -> tuple[Subject, ...]:
     return ("User", user), *(("Group", group) for group in groups)
 
 
+def parse_subject(subject: Obj, namespace: str) -> Subject:
+    """Return the user or the group that an entry of a binding in a namespace stands for."""
+    kind, name = subject.get("kind", ""), subject.get("name", "")
+    if kind == "ServiceAccount":
+        return "User", f"system:serviceaccount:{subject.get('namespace') or namespace}:{name}"
+    return kind, name
+
+
 def get_role_key(reference: Obj, namespace: str) -> str:
     """Return the storage key of the role that a roleRef in a namespace refers to."""
     name = reference.get("name", "")
@@ -190,17 +198,16 @@ def _iter_binding_grants(key: str, binding: Obj) -> Iterator[tuple[tuple[Subject
     kind = "RoleBinding" if namespace else "ClusterRoleBinding"
     binding_name = f"{namespace}/{name_of(binding)}".lstrip("/")
     for subject in binding.get("subjects") or NOTHING:
-        name, who = subject.get("name", ""), f'{subject.get("kind")} "{subject.get("name")}"'
-        subject_key: Subject = (subject.get("kind", ""), name)
+        who = f'{subject.get("kind")} "{subject.get("name")}"'
         if subject.get("kind") == "ServiceAccount":
             home = subject.get("namespace") or namespace
-            who = f'ServiceAccount "{name}/{home}"'
-            subject_key = ("User", f"system:serviceaccount:{home}:{name}")
+            who = f'ServiceAccount "{subject.get("name", "")}/{home}"'
         reason = (
             f'RBAC: allowed by {kind} "{binding_name}" of {role.get("kind")} "{role.get("name")}" '
             f"to {who}"
         )
-        yield (subject_key, namespace), Grant(key, get_role_key(role, namespace), reason)
+        grant = Grant(key, get_role_key(role, namespace), reason)
+        yield (parse_subject(subject, namespace), namespace), grant
 
 
 def identify(key: str) -> tuple[str, str]:

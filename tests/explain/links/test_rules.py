@@ -8,7 +8,13 @@ from kubelab import views
 from kubelab.addons.ingress import nginx
 from kubelab.api.helpers.links.labels import compare_tolerations
 from kubelab.api.helpers.links.nearness import is_near
+from kubelab.api.helpers.links.record import End, Grade, Link, Miss
+from kubelab.api.helpers.links.table import read_end
+from kubelab.api.helpers.links.values import compare_volumes
 from kubelab.api.helpers.tolerations import parse_taints
+from kubelab.api.objects import freeze
+from kubelab.explain.health.links.mends import find_mend
+from kubelab.explain.health.problems import Problems
 from kubelab.explain.story import get_story
 from kubelab.views.dashboard_view.attention import list_problems
 from tests.support.boots import fork_settled
@@ -32,6 +38,7 @@ ON_SSD = run_pod(nodeSelector={"disk": "ssd"})
         ("ro-user", "or-user", True),
         ("ro-user", "rw-user", False),
         ("node-1", "node-2", False),
+        ("db1", "db2", False),
         ("adservice", "cartservice", False),
         ("web", "web", False),
     ],
@@ -194,3 +201,21 @@ def test_an_unknown_host_leads_to_the_nearest_ingress():
     c.kubectl("create ingress web --class=nginx --rule=shop.local/*=web:80")
     text = tell_ending(c, "curl http://shpo.local")
     assert "Request shop.local instead, or change it to shpo.local in Ingress web." in text
+
+
+@pytest.mark.parametrize("attributes", [None, "gold"])
+def test_a_volume_that_differs_in_a_second_field_is_no_slip(attributes):
+    volume = {"capacity": {"storage": "1Gi"}, "storageClassName": "manual"}
+    volume = {"metadata": {}, "spec": volume | {"volumeAttributesClassName": attributes}}
+    claim = {"spec": {"resources": {"requests": {"storage": "1Gi"}}, "storageClassName": "manaul"}}
+    volume, claim = freeze(volume), freeze(claim)
+    assert bool(compare_volumes(claim, claim, ("spec",), [volume])) is not bool(attributes)
+
+
+@pytest.mark.parametrize("policy", ["Retain", "Delete"])
+def test_a_statefulset_is_not_recreated_if_its_claims_would_go_with_it(policy):
+    spec = {"serviceName": "dbs", "persistentVolumeClaimRetentionPolicy": {"whenDeleted": policy}}
+    owner = freeze({"kind": "StatefulSet", "metadata": {"name": "db"}, "spec": spec})
+    wanted = read_end(owner, ("spec", "serviceName")).with_patch_to("db")
+    miss = Miss(Link.SUBDOMAIN, wanted, End("the Service", ("name",), "db"), Grade.LIKELY)
+    assert bool(find_mend(Problems(fork_settled(nodes=1)), miss)) is (policy == "Retain")

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from kubelab.api.helpers.links.nearness import is_near
@@ -17,7 +17,12 @@ from kubelab.api.helpers.links.record import (
     set_field,
 )
 from kubelab.api.helpers.links.table import get_pod_path, iter_paths
-from kubelab.api.helpers.tolerations import Taint, Toleration, parse_tolerations
+from kubelab.api.helpers.tolerations import (
+    Taint,
+    Toleration,
+    list_differing_fields,
+    parse_tolerations,
+)
 from kubelab.api.objects import EMPTY, Obj, get, labels_of
 from kubelab.api.selectors import EXISTS, IN, Requirement, parse_requirements
 
@@ -194,7 +199,7 @@ def compare_tolerations(owner: Obj, node: Obj, taint: Taint, index: int) -> Miss
     path = get_pod_path(owner, "spec", "tolerations")
     misses = []
     for at, toleration in enumerate(parse_tolerations(get(owner, *path))):
-        fields = list(_iter_differing_fields(toleration, taint))
+        fields = list_differing_fields(toleration, taint)
         if not fields or (fields[1:] and "key" in fields):
             continue
         field = fields[0]
@@ -213,15 +218,6 @@ def compare_tolerations(owner: Obj, node: Obj, taint: Taint, index: int) -> Miss
                 found = found.with_patch_to(own)
         misses.append(Miss(Link.TAINT, wanted, found, Grade.LIKELY if is_slip else Grade.FACT))
     return choose_nearest(misses)
-
-
-def _iter_differing_fields(toleration: Toleration, taint: Taint) -> Iterator[str]:
-    if toleration.key and toleration.key != taint.key:
-        yield "key"
-    if toleration.operator != EXISTS and toleration.value != taint.value:
-        yield "value"
-    if toleration.effect and toleration.effect != taint.effect:
-        yield "effect"
 
 
 def _format_taint(one: Taint | Toleration) -> str:

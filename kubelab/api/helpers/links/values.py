@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from typing import NamedTuple
 
 from kubelab.api.helpers import volumes as rules
-from kubelab.api.helpers.links.labels import compare_labels, list_unmet, read_labels, read_selector
+from kubelab.api.helpers.links.labels import compare_labels, read_labels, read_selector
 from kubelab.api.helpers.links.nearness import is_near
 from kubelab.api.helpers.links.record import End, FieldPath, Grade, Link, Miss, choose_nearest
 from kubelab.api.helpers.links.table import iter_paths, read_end
-from kubelab.api.objects import Obj, get, labels_of
+from kubelab.api.helpers.volumes import Mismatch, iter_mismatches
+from kubelab.api.objects import Obj, get
 
 # Sizes that are this close differ only by their unit, as 1G and 1Gi do.
 MIN_SIZE_SHARE = 0.9
@@ -30,8 +31,10 @@ def compare_volumes(claim: Obj, holder: Obj, path: FieldPath, volumes: list[Obj]
 
     `holder` has the claim's spec at `path`. It is the claim itself, or its StatefulSet.
     """
-    free = [one for one in volumes if not get(one, "spec", "claimRef")]
-    rows = [list(_iter_volume_misses(claim, holder, path, one)) for one in free]
+    rows = [
+        [_compare_field(claim, holder, path, one, field) for field in iter_mismatches(one, claim)]
+        for one in volumes
+    ]
     if not all(rows):
         return None
     misses = [row[0] for row in rows if row[0] and not row[1:]]
@@ -39,33 +42,37 @@ def compare_volumes(claim: Obj, holder: Obj, path: FieldPath, volumes: list[Obj]
     return choose_nearest(one for one in misses if not (is_ambiguous and one.grade is Grade.WEAK))
 
 
-def _iter_volume_misses(
-    claim: Obj, holder: Obj, path: FieldPath, volume: Obj
-) -> Iterator[Miss | None]:
-    def compare(noun: str, grade: Grade, own: FieldPath, other: FieldPath = ()) -> Miss:
+def _compare_field(
+    claim: Obj, holder: Obj, path: FieldPath, volume: Obj, field: Mismatch
+) -> Miss | None:
+    """Return the two ends of a mismatch, unless the claim has no value to compare."""
+
+    def compare(grade: Grade, own: FieldPath, other: FieldPath = ()) -> Miss:
         wanted = End(holder, (*path, *own), get(claim, "spec", *own))
         found = read_end(volume, ("spec", *(other or own)))
         if grade is Grade.LIKELY:
             # Without the field, a new claim would get the default class.
             wanted = wanted.with_patch_to(found.value or "")
             found = found.with_patch_to(wanted.value or "")
-        return Miss(Link.VOLUME, wanted, found, grade, noun)
+        return Miss(Link.VOLUME, wanted, found, grade, field.value)
 
-    own, other = rules.get_storage_class_name(claim), rules.get_storage_class_name(volume)
-    if own != other:
-        is_slip = is_near(own, other) or "" in (own, other)
-        yield compare("class", Grade.LIKELY if is_slip else Grade.WEAK, ("storageClassName",))
-    size, needed = rules.get_capacity_bytes(volume), rules.get_requested_bytes(claim)
-    if size < needed:
-        grade = Grade.LIKELY if size >= MIN_SIZE_SHARE * needed else Grade.FACT
-        yield compare("size", grade, ("resources", "requests", "storage"), ("capacity", "storage"))
-    if not rules.has_access_modes(volume, claim):
-        yield compare("access modes", Grade.FACT, ("accessModes",))
-    if get(claim, "spec", "volumeMode") != get(volume, "spec", "volumeMode"):
-        yield compare("volumeMode", Grade.FACT, ("volumeMode",))
-    demands = read_selector(holder, (*path, "selector"))
-    if list_unmet(demands, labels_of(volume)):
-        yield compare_labels(Link.VOLUME, demands, [read_labels(volume)])
+    match field:
+        case Mismatch.CLASS:
+            own, other = rules.get_storage_class_name(claim), rules.get_storage_class_name(volume)
+            is_slip = is_near(own, other) or "" in (own, other)
+            return compare(Grade.LIKELY if is_slip else Grade.WEAK, ("storageClassName",))
+        case Mismatch.SIZE:
+            size, needed = rules.get_capacity_bytes(volume), rules.get_requested_bytes(claim)
+            grade = Grade.LIKELY if size >= MIN_SIZE_SHARE * needed else Grade.FACT
+            return compare(grade, ("resources", "requests", "storage"), ("capacity", "storage"))
+        case Mismatch.ACCESS:
+            return compare(Grade.FACT, ("accessModes",))
+        case Mismatch.MODE | Mismatch.ATTRIBUTES:
+            return compare(Grade.FACT, (field.value,))
+        case Mismatch.SELECTOR:
+            demands = read_selector(holder, (*path, "selector"))
+            return compare_labels(Link.VOLUME, demands, [read_labels(volume)])
+    return None
 
 
 def compare_port_name(

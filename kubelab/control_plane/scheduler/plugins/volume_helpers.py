@@ -13,20 +13,15 @@ from kubelab.api.helpers.nodeaffinity import any_term_matches, parse_node_terms
 from kubelab.api.helpers.volumes import (
     BIND_COMPLETED,
     CLASS,
+    WAIVED_BY_RESERVATION,
     get_capacity_bytes,
-    get_requested_bytes,
     get_storage_class_name,
-    has_access_modes,
-    is_volume_bound_to_claim,
+    iter_mismatches,
 )
 from kubelab.api.objects import EMPTY, Obj, get, key_of
 from kubelab.control_plane.scheduler.backend.cache import NodeInfo
 from kubelab.control_plane.scheduler.framework.interface import Lister
 from kubelab.control_plane.scheduler.framework.pod_info import PodInfo
-from kubelab.control_plane.scheduler.framework.selectors import (
-    parse_label_selector,
-    selector_matches,
-)
 
 PVC = "v1/PersistentVolumeClaim"
 PV = "v1/PersistentVolume"
@@ -82,43 +77,20 @@ def find_matching_volume(
     If a volume is pre-bound to the claim, no other is considered, even if it does not fit the node.
     Without a node, the volumes' node affinity is ignored.
     """
-    size, claim_spec = get_requested_bytes(claim), get(claim, "spec", default=EMPTY)
-    selector = parse_label_selector(claim_spec.get("selector"))
     best: Obj | None = None
-    for volume in volumes:
-        spec, meta = volume["spec"], volume["metadata"]
-        claim_ref = spec.get("claimRef")
-        if (
-            meta["name"] in taken
-            or meta.get("deletionTimestamp")
-            or get_capacity_bytes(volume) < size
-        ):
-            continue
-        if (
-            claim_ref and not is_volume_bound_to_claim(volume, claim)
-        ) or not _has_same_mode_and_attributes(spec, claim_spec):
-            continue
-        if get_storage_class_name(volume) != get_storage_class_name(claim):
+    for volume in (one for one in volumes if one["metadata"]["name"] not in taken):
+        is_reserved = bool(volume["spec"].get("claimRef"))
+        waived = WAIVED_BY_RESERVATION if is_reserved else ()
+        if any(one not in waived for one in iter_mismatches(volume, claim)):
             continue
         fits = node is None or fits_node(volume, node)
-        if claim_ref:
+        if is_reserved:
             return volume if fits else None
         if get(volume, "status", "phase") != "Available" or not fits:
-            continue
-        if selector is not None and not selector_matches(selector, meta.get("labels") or EMPTY):
-            continue
-        if not has_access_modes(volume, claim):
             continue
         if best is None or get_capacity_bytes(volume) < get_capacity_bytes(best):
             best = volume
     return best
-
-
-def _has_same_mode_and_attributes(spec: Obj, wanted: Obj) -> bool:
-    """Check whether a volume has the requested volume mode and attributes class."""
-    modes = [one.get("volumeMode") or "Filesystem" for one in (spec, wanted)]
-    attributes = [one.get("volumeAttributesClassName") or "" for one in (spec, wanted)]
-    return modes[0] == modes[1] and attributes[0] == attributes[1]
 
 
 def is_owned_by_pod(claim: Obj, pod: PodInfo) -> bool:

@@ -12,6 +12,7 @@ from kubelab.api.helpers.links.record import End, Grade, Link, Miss, choose_near
 from kubelab.api.helpers.links.table import Reference, iter_paths, list_references, read_end
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj, get, name_of, namespace_of
+from kubelab.api.rbac.rule_resolver import get_subjects, parse_subject
 from kubelab.api.rbac.rules import AccessAttributes, rule_allows
 from kubelab.explain.health.clues import find_last_denial
 from kubelab.explain.health.inference import Stored
@@ -94,9 +95,9 @@ def _iter_binding_misses(
 
 
 def _includes(subject: Reference, access: Obj) -> bool:
-    if subject.kind == "ServiceAccount":
-        return bool(access["user"] == f"{SERVICE_ACCOUNT}{subject.namespace}:{subject.name}")
-    return subject.name in (access["groups"] if subject.kind == "Group" else [access["user"]])
+    entry = get(subject.end.obj, *subject.end.path[:-1])
+    own = get_subjects(access["user"], tuple(access["groups"]))
+    return parse_subject(entry, subject.namespace) in own
 
 
 def _compare_subject(stored: Stored, subject: Reference, user: str) -> Miss | None:

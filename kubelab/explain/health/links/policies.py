@@ -16,7 +16,7 @@ from kubelab.explain.health.links.intent import weigh_label
 from kubelab.explain.health.links.objects import list_in, read_pod_labels
 from kubelab.explain.past import find_object
 from kubelab.network.dns.resolver import PORT as DNS_PORT
-from kubelab.network.policy import get_pod_info, parse_policy
+from kubelab.network.policy import get_pod_info, parse_policy, parse_port
 
 CONNECTION = "the connection"
 # Each item is one field that keeps a rule from matching. None is one that no edit is known for.
@@ -77,22 +77,21 @@ def _iter_peer_differences(
 
 
 def _compare_ports(policy: Obj, rule: FieldPath, port: Port, server: Obj | None) -> Differences:
-    named = get_pod_info(server).ports if server else ()
+    info = get_pod_info(server) if server else None
+    named = info.ports if info else ()
     names = [name for name, *place in named if place == [port.protocol, port.number]]
     allowed, misses = [], []
     paths = list(iter_paths(policy, "ports.*", rule))
     for path in paths:
-        entry = get(policy, *path)
-        first, protocol = entry.get("port"), entry.get("protocol", "TCP")
-        is_in_range = isinstance(first, int) and first <= port.number <= entry.get("endPort", first)
-        if is_in_range or first is None or first in names:
-            allowed.append(Port(policy, (*path, "port"), port.number, protocol))
-        elif isinstance(first, int):
-            allowed.append(Port(policy, (*path, "port"), first, protocol))
-        elif any(name == first for name, *_ in named):
+        entry = parse_port(get(policy, *path))
+        if entry.has_number(port.number, port.protocol, info):
+            allowed.append(Port(policy, (*path, "port"), port.number, entry.protocol))
+        elif entry.first:
+            allowed.append(Port(policy, (*path, "port"), entry.first, entry.protocol))
+        elif any(name == entry.name for name, *_ in named):
             # The server has this port too, so the rule is meant for that one.
             continue
-        elif near := [name for name in names if is_near(first, name)]:
+        elif near := [name for name in names if is_near(entry.name, name)]:
             wanted = read_end(policy, (*path, "port")).with_patch_to(near[0])
             found = End(CONNECTION, ("port",), near[0])
             misses.append(Miss(Link.POLICY_PORT, wanted, found, Grade.LIKELY))

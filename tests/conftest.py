@@ -48,6 +48,7 @@ NATIVE_ONLY = [
     "project/test_manual.py",
     "project/test_notebooks.py",
     "project/test_packaging.py",
+    "project/test_rooms.py",
     "project/test_trace_hash.py",
     "project/wheel",
     "project/wheel/*",
@@ -258,6 +259,15 @@ def wheel(tmp_path_factory, pytestconfig, fetched):
     options = ["-q", "--no-deps", "-w", str(folder), str(pytestconfig.rootpath)]
     fetched(fetch, [sys.executable, "-m", "pip", "wheel", *options], "what builds a wheel")
     return next(folder.glob("kubelab-*.whl"))
+
+
+@pytest.fixture
+def refusing_proxy(monkeypatch):
+    """An HTTP proxy that the environment names, and that refuses and lists every request."""
+    from tests.support.proxy import run_refusing_proxy
+
+    with run_refusing_proxy(monkeypatch) as proxy:
+        yield proxy
 
 
 def program(name: str, remedy: str) -> str:

@@ -15,6 +15,8 @@ from collections.abc import Callable
 from string import punctuation
 from urllib.parse import quote, urlsplit
 
+from kubelab.sim.host.loopback import is_loopback
+
 # How long a server may be silent.
 TIMEOUT_SECONDS = 30
 # How long a whole download may take. One that may be larger than a manifest gets more time.
@@ -80,14 +82,15 @@ def _fetch(link: str, most: int, is_abandoned: Callable[[], bool]) -> bytes:
     import zlib
     from http.client import HTTPException, IncompleteRead
     from urllib.error import HTTPError
-    from urllib.request import urlopen
+    from urllib.request import ProxyHandler, build_opener
 
     data = bytearray()
     try:
         parts = urlsplit(link)
         path, query = quote(parts.path, punctuation), quote(parts.query, punctuation)
         url = parts._replace(path=path, query=query).geturl()
-        with urlopen(url, timeout=TIMEOUT_SECONDS) as response:
+        proxies = ProxyHandler({} if is_loopback(parts.hostname or "") else None)
+        with build_opener(proxies).open(url, timeout=TIMEOUT_SECONDS) as response:
             while not is_abandoned() and (chunk := response.read1(io.DEFAULT_BUFFER_SIZE)):
                 data += chunk
                 if len(data) > most:

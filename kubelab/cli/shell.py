@@ -19,12 +19,32 @@ from typing import Any
 
 from kubelab.cli.background.home import Home, build_python_command
 from kubelab.sim.host import storage
+from kubelab.sim.host.loopback import LOOPBACK_NAMES, LOOPBACK_SUFFIXES
 from kubelab.tools.kubeconfig.home_folder import HOME_VARIABLE
 
 STANDINS = ("minikube", "kind", "k3d", "docker")
 # These would point the stand-ins at what the real programs use.
 UNSET_VARIABLES = ("MINIKUBE_ACTIVE_DOCKERD", "MINIKUBE_PROFILE", "KIND_CLUSTER_NAME")
-NO_PROXY = "localhost,127.0.0.1,192.168.0.0/24,203.0.113.0/24"
+NO_PROXY = ",".join((*LOOPBACK_NAMES, *LOOPBACK_SUFFIXES))
+# Adds hosts to those that programs reach without an HTTP proxy. A `*` works only on its own.
+BYPASS_PROXY = """\
+no_proxy=${{no_proxy:-${{NO_PROXY:-}}}}
+[ "$no_proxy" = '*' ] || no_proxy="${{no_proxy:+$no_proxy,}}{hosts}"
+export no_proxy
+"""
+# Runs the program that a script of the same name hides. It searches only the rest of PATH, because
+# nested shells may have one such script each.
+RUN_REAL = """\
+IFS=: real=
+for folder in $PATH; do
+  if [ "$folder/{name}" -ef "$0" ]; then real=
+  elif [ -z "$real" ] && [ -x "$folder/{name}" ]; then real=$folder/{name}
+  fi
+done
+[ -z "$real" ] || exec "$real" "$@"
+echo '{name}: command not found' >&2
+exit 127
+"""
 WELCOME = (
     "This is kubelab shell: minikube, kind, k3d and docker are simulated, and kubectl sees only "
     "simulated clusters.\nType `exit` to leave. The clusters keep running until `kubelab stop`.\n"
@@ -44,12 +64,6 @@ for word do
     *) break ;;
   esac
 done
-IFS=:
-for folder in $PATH; do
-  if [ -x "$folder/sudo" ] && [ ! "$folder/sudo" -ef "$0" ]; then exec "$folder/sudo" "$@"; fi
-done
-echo 'sudo: command not found' >&2
-exit 127
 """
 BASH_STARTUP = """\
 [ -f ~/.bashrc ] && . ~/.bashrc
@@ -177,7 +191,8 @@ def _build_environment(home: Home) -> dict[str, str]:
     environment = {key: value for key, value in os.environ.items() if key not in UNSET_VARIABLES}
     path = [str(home.path / "bin"), os.environ.get("PATH", os.defpath), str(home.path / "fallback")]
     exempt = os.environ.get("no_proxy") or os.environ.get("NO_PROXY")
-    environment["no_proxy"] = f"{exempt},{NO_PROXY}" if exempt else NO_PROXY
+    # A `*` works only on its own.
+    environment["no_proxy"] = "*" if exempt == "*" else ",".join(filter(None, (exempt, NO_PROXY)))
     return {**environment, **_get_variables(home), "PATH": os.pathsep.join(path)}
 
 
@@ -192,10 +207,16 @@ def _write_programs(home: Home) -> None:
         "bin/kubelab": f'exec {kubelab} "$@"\n',
         "bin/sudo": SUDO.format(
             programs=" | ".join((*STANDINS, "docker-compose", "k", "kubectl", "helm"))
-        ),
+        )
+        + RUN_REAL.format(name="sudo"),
         "fallback/kubectl": f'exec {kubectl} "$@"\n',
         "fallback/helm": NO_HELM,
     }
+    if shutil.which("curl"):
+        # The simulated hosts change while the shell runs. curl's option `noproxy` could list them,
+        # but it would replace the learner's own list.
+        hosts = f"$(cat {shlex.quote(str(home.curl_hosts))} 2>/dev/null)"
+        programs["bin/curl"] = BYPASS_PROXY.format(hosts=hosts) + RUN_REAL.format(name="curl")
     for name, text in programs.items():
         storage.write_file(home.path / name, f"#!/bin/sh\n{text}", 0o700)
 
@@ -210,6 +231,7 @@ def _write_configuration(home: Home) -> None:
         f"unset {' '.join(UNSET_VARIABLES)}",
         f"unalias {names} 2>/dev/null",
         f"unset -f {names} 2>/dev/null",
+        BYPASS_PROXY.format(hosts=NO_PROXY),
     ]
     setup = "\n".join(lines)
     startup_files = {

@@ -33,8 +33,7 @@ class Handler(BaseHTTPRequestHandler):
 
 
 @pytest.fixture
-def server(monkeypatch):
-    monkeypatch.setenv("no_proxy", "127.0.0.1")
+def server(monkeypatch, refusing_proxy):
     monkeypatch.setattr(links, "RETRY_SECONDS", 0)
     with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
         server.paths, server.drips = [], False

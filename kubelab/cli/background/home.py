@@ -29,6 +29,8 @@ class Home:
         self.redirect_file = self.path / "open.html"
         # The options that lead curl from simulated addresses to their loopback ports.
         self.curl_routes = self.path / "curl" / "routes"
+        # The hosts of those options, separated by commas, which curl must reach without a proxy.
+        self.curl_hosts = self.path / "curl" / "hosts"
 
     def create(self) -> None:
         """Create the folder. Raises OSError if another user could change what is in it."""

@@ -238,8 +238,8 @@ class HostWorkstation(Workstation):
         Other ports of the simulated addresses are refused, because those addresses could belong to
         real machines in the learner's network.
         """
-        lines = [
-            f"connect-to = {host}:{port}:{entry.address}"
+        routes = [
+            (host, f"{port}:{entry.address}")
             for host, port, entry in self.ports.iter_aliases()
             # The names come from API objects and must not be able to add other options.
             if re.fullmatch(r"[\w.-]+", host, re.ASCII)
@@ -251,9 +251,11 @@ class HostWorkstation(Workstation):
             if re.fullmatch(r"[0-9.]+", address)
         ]
         closed = f"{LOOPBACK}:{self._closed_port.getsockname()[1]}"
-        lines += [f"connect-to = {address}::{closed}" for address in dict.fromkeys(addresses)]
-        text = "".join(f"{line}\n" for line in lines)
+        routes += [(address, f":{closed}") for address in dict.fromkeys(addresses)]
+        text = "".join(f"connect-to = {host}:{target}\n" for host, target in routes)
         if text != self._curl_config or not self.home.curl_routes.exists():
+            hosts = ",".join(dict.fromkeys(host for host, _ in routes))
+            storage.write_file(self.home.curl_hosts, hosts, storage.PRIVATE)
             storage.write_file(self.home.curl_routes, text, storage.PRIVATE)
             self._curl_config = text
 

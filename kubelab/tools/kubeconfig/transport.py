@@ -25,6 +25,7 @@ from datetime import datetime
 from typing import TYPE_CHECKING, TypeVar
 from urllib.parse import unquote, urlsplit
 
+from kubelab.sim.host.loopback import is_loopback
 from kubelab.tools.kubeconfig.access import Cluster, User
 from kubelab.tools.kubeconfig.loader import ConfigError
 
@@ -358,12 +359,12 @@ def get_proxy_url(cluster: Cluster) -> str:
 
 def bypasses_proxy(host: str, port: int | None) -> bool:
     """Check whether a host bypasses the proxy because it is local or matches NO_PROXY."""
+    if is_loopback(host):
+        return True
     try:
         address = ipaddress.ip_address(host)
     except ValueError:
         address = None
-    if host == "localhost" or (address is not None and address.is_loopback):
-        return True
     rules = os.environ.get("NO_PROXY") or os.environ.get("no_proxy") or ""
     for rule in filter(None, (part.strip().lower() for part in rules.split(","))):
         if "/" in rule and address is not None:

@@ -11,11 +11,9 @@ from collections.abc import Iterable, Iterator
 from itertools import count
 from typing import NamedTuple
 
+from kubelab.sim.host.loopback import LOOPBACK_NAMES, LOOPBACK_SUFFIXES
 from kubelab.tools.standins.routes import LOOPBACK, Destination, Route
 
-LOOPBACK_NAMES = (LOOPBACK, "localhost", "0.0.0.0", "::1")
-# Wildcard DNS services whose names resolve to loopback.
-LOOPBACK_SUFFIXES = (".localhost", ".127.0.0.1.nip.io", ".127.0.0.1.sslip.io", ".localtest.me")
 FIRST_UNPRIVILEGED_PORT = 1024
 # A privileged port moves by this much if it is unavailable, for example from 80 to 20080.
 PRIVILEGED_PORT_OFFSET = 20000

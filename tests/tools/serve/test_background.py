@@ -12,6 +12,7 @@ import subprocess
 import sys
 import time
 from pathlib import Path
+from urllib.parse import urlsplit
 
 import pytest
 import yaml
@@ -181,7 +182,9 @@ def test_commands_need_the_token_and_never_replace_a_foreign_context(home, run):
 
 
 @pytest.mark.skipif(not shutil.which("curl"), reason="needs curl")
-def test_the_lab_sheet_in_the_manual_runs_without_the_real_programs(home, tmp_path, monkeypatch):
+def test_the_lab_sheet_in_the_manual_runs_without_the_real_programs(
+    home, tmp_path, monkeypatch, refusing_proxy
+):
     traps = tmp_path / "traps"
     traps.mkdir()
     for name in ("minikube", "kind", "k3d", "docker", "sudo"):
@@ -195,6 +198,8 @@ def test_the_lab_sheet_in_the_manual_runs_without_the_real_programs(home, tmp_pa
     more = """
     curl -fsSk https://menu.example
     curl -fsS "$(minikube dashboard --url)" | sed -n '/<noscript>/,/<.noscript>/p' | grep -c menu
+    curl -fsS "http://$(kubectl get node minikube -o jsonpath='{.status.addresses[0].address}'):$(
+      kubectl get service menu -o jsonpath='{.spec.ports[0].nodePort}')"
     minikube ssh
     hostname
     exit
@@ -208,13 +213,33 @@ def test_the_lab_sheet_in_the_manual_runs_without_the_real_programs(home, tmp_pa
     )
     assert result.returncode == 0, result.stdout + result.stderr
     assert mask_varying(result.stdout)[: len(shown)] == shown
-    assert result.stdout.count("<h1>Menu</h1>") == 3
+    assert result.stdout.count("<h1>Menu</h1>") == 4
     assert "\nminikube\n1\n" in result.stdout.replace(" ", "")
     assert not (tmp_path / "trapped").exists()
     assert Path("config").read_text() == OWN_KUBECONFIG
+    assert refusing_proxy.requests == []
 
 
-def test_the_substitute_for_kubectl_forwards_real_ports(home):
+@pytest.mark.skipif(not shutil.which("curl"), reason="needs curl")
+@pytest.mark.parametrize(
+    ("setting", "expected"),
+    [
+        ("no_proxy=hub.test", ["other.test"]),
+        ("NO_PROXY=hub.test", ["other.test"]),
+        ("no_proxy='*'", []),
+    ],
+)
+def test_the_shell_keeps_the_learners_own_proxy_settings(home, refusing_proxy, setting, expected):
+    port = refusing_proxy.server_port
+    resolve = " ".join(f"--resolve {host}:{port}:127.0.0.1" for host in ("hub.test", "other.test"))
+    urls = " ".join(f"http://{host}:{port}/" for host in ("hub.test", "other.test"))
+    run_shell(f"unset no_proxy; export {setting}; curl -s {resolve} {urls}", "--no-start")
+    # A proxy is asked for a whole URL, and a server only for a path.
+    assert len(refusing_proxy.requests) == 2
+    assert [host for url in refusing_proxy.requests if (host := urlsplit(url).hostname)] == expected
+
+
+def test_the_substitute_for_kubectl_forwards_real_ports(home, refusing_proxy):
     c = Cluster(nodes=1, dns=False)
     c.kubectl("run web --image=nginx")
     c.settle()

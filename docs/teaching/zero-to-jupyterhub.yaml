@@ -10,7 +10,7 @@ singleuser:
     guarantee: 0.05
     limit: 1
   memory:
-    guarantee: 350M
+    guarantee: 460M # JupyterLab, the terminals' cluster and one notebook
     limit: 1G
   # A one-day class needs no storage. For a longer one, use `dynamic` and mount it next to the notebooks.
   storage:

@@ -25,12 +25,12 @@ jobs:
         id: pages
         uses: actions/configure-pages@v6
       - run: apt-get update -qq && apt-get install -y -qq git ca-certificates
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
-      - uses: astral-sh/setup-uv@v7
+      - uses: astral-sh/setup-uv@v10.4.2
       - run: .ci/install-system
       - run: uv venv --seed && uv pip install -c constraints.txt -e '.[dev]'
       - run: .venv/bin/python scripts/start.py test

@@ -22,13 +22,13 @@ jobs:
     timeout-minutes: 360
     steps:
       - run: apt-get update -qq && apt-get install -y -qq git ca-certificates
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
-      - uses: astral-sh/setup-uv@v7
-      - uses: actions/setup-node@v5
+      - uses: astral-sh/setup-uv@v10.4.2
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
       - run: .ci/install-system --firefox

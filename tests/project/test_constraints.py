@@ -81,6 +81,7 @@ def test_binder_installs_only_pinned_packages():
     ("name", "is_pinned"),
     [
         (".ci/run", True),
+        (".devcontainer/devcontainer.json", True),
         (".github/workflows/ci.yml", True),
         (".github/workflows/site.yml", True),
         (".github/workflows/sweep.yml", False),

@@ -20,6 +20,7 @@ from kubelab.explain.sentences import shorten_note
 from kubelab.explain.state_log import StateLog, get_log
 from kubelab.node.kubelet.volume import contents
 from kubelab.node.kubelet.volume.claims import CLAIM, VOLUME, claim_refs, get_volume_path
+from kubelab.node.kubelet.volume.uses import USES_KEY, VolumeUse
 from kubelab.node.runtime.filesystem.disk import (
     FILES_KEY,
     NETWORK_PREFIX,
@@ -101,14 +102,26 @@ class Disk(NamedTuple):
 
 
 class FileLog(StateLog):
-    """The events that have listed each place, oldest first, and their listings."""
+    """The events that have listed each place, oldest first, their listings, and who mounts it."""
 
     def __init__(self) -> None:
         super().__init__()
         self.events: dict[str, list[int]] = {}
         self.listings: dict[tuple[str, int], Listing] = {}
+        # The mounts of each replica's pods, each with the ID of its event.
+        self.uses: dict[str, list[tuple[int, VolumeUse]]] = {}
+
+    def find_last_event(self, place: str, end: int) -> int:
+        events = self.events.get(place, [])
+        at = bisect_right(events, end)
+        return events[at - 1] if at else 0
+
+    def find_last(self, place: str, end: int) -> Listing | None:
+        return self.listings.get((place, self.find_last_event(place, end)))
 
     def read(self, event: Event) -> None:
+        for record in event.detail.get(USES_KEY, ()):
+            self.uses.setdefault(record["replica"], []).append((event.id, VolumeUse(**record)))
         for place in event.detail.get(FILES_KEY, ()):
             self.events.setdefault(place, []).append(event.id)
             listing = Listing(**event.detail[FILES_KEY][place])
@@ -128,12 +141,10 @@ class FileRecords:
         return get_log(self.cluster, FileLog) if self.cluster.imported is None else FileLog()
 
     def find_last_event(self, disk: Disk) -> int:
-        events = self._log.events.get(disk.place, [])
-        at = bisect_right(events, self.end)
-        return events[at - 1] if at else 0
+        return self._log.find_last_event(disk.place, self.end)
 
     def find_last(self, disk: Disk) -> Listing | None:
-        return self._log.listings.get((disk.place, self.find_last_event(disk)))
+        return self._log.find_last(disk.place, self.end)
 
     def iter_since(self, disk: Disk, start: int) -> Iterator[Listing]:
         events = self._log.events.get(disk.place, [])
@@ -153,6 +164,17 @@ def name_files(listing: Listing) -> list[str]:
     noun = "folder" if names and names[0].endswith("/") else "file"
     fitting = [one for one in wordings if 0 < len(one) <= MAX_NAMES_LENGTH]
     return [*fitting, "data" if count else format_count(listing.total, noun)]
+
+
+def describe_files(listing: Listing) -> str:
+    """Say what a disk holds, such as `the file dump.rdb`, or return "" if it is empty."""
+    if not listing.total:
+        return ""
+    if listing.databases:
+        return name_files(listing)[0]
+    *names, count = name_files(listing)
+    noun = "folder" if listing.names[0].endswith("/") else "file"
+    return f"the {noun}{'s' * (listing.total > 1)} {names[0]}" if names else count
 
 
 def get_pod_app(pod: Obj) -> str:

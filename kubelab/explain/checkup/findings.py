@@ -9,7 +9,17 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable, Iterable, Sequence
 from enum import Flag, auto
 
-from kubelab.explain.checkup import loads, refusals, services, troubles
+from kubelab.explain.checkup import (
+    data,
+    evictions,
+    loads,
+    permissions,
+    refusals,
+    rules,
+    services,
+    slowness,
+    troubles,
+)
 from kubelab.explain.checkup.record import Concern, Key
 from kubelab.explain.health.links.walk import can_tell
 from kubelab.explain.health.problems import Problems
@@ -37,7 +47,13 @@ DETECTORS: tuple[tuple[Detector, Needs], ...] = (
     (services.iter_service_doubts, Needs.OPEN | Needs.PRESENT),
     (loads.iter_failing_loads, Needs.OPEN),
     (refusals.iter_failed_requests, Needs.OPEN | Needs.PRESENT | Needs.SIMULATED),
+    (permissions.iter_refused_programs, Needs.OPEN | Needs.SIMULATED),
     (refusals.iter_denials, Needs.OPEN | Needs.SIMULATED),
+    (data.iter_lost_data, Needs.OPEN | Needs.SIMULATED),
+    (evictions.iter_repeated_evictions, Needs.OPEN | Needs.SIMULATED),
+    (slowness.iter_slow_loads, Needs.OPEN),
+    (slowness.iter_starved_probes, Needs.OPEN | Needs.PRESENT),
+    (rules.iter_idle_rules, Needs.OPEN),
 )
 
 

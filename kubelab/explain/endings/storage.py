@@ -11,15 +11,14 @@ from kubelab.explain.apps.disks import (
     FileRecords,
     Source,
     compare_disks,
+    describe_files,
     find_command_pod,
     get_pod_app,
     list_claims,
-    name_files,
 )
 from kubelab.explain.endings.comparison import Comparison, is_system
 from kubelab.explain.endings.record import Effect, EffectKind, Fact, Rank
 from kubelab.explain.health.inference import count_restarts, get_subject, is_deleted
-from kubelab.node.runtime.filesystem.disk import Listing
 from kubelab.sim.interface.plurals import get_natural_sort_key, join_names
 from kubelab.sim.records.reasons import Subject
 
@@ -106,7 +105,7 @@ class DataComparison:
 
     def _name_files(self, disk: Disk) -> str:
         listing = self.records.find_last(disk)
-        return _describe_files(listing) if listing else ""
+        return describe_files(listing) if listing else ""
 
     def _find_earlier(self, pod: Obj) -> Obj | None:
         earlier = self.story.before.find(get_subject(pod))
@@ -154,7 +153,7 @@ class DataComparison:
             pods = self._list_newcomers(disk) if disk.source is not Source.EMPTY_DIR else []
             mounts = (one for one in self.records.iter_since(disk, self.start) if one.is_mount)
             if pods and (found := next(mounts, None)):
-                yield self._read_mount(disk, pods, _describe_files(found))
+                yield self._read_mount(disk, pods, describe_files(found))
 
     def _read_mount(self, disk: Disk, pods: list[Obj], files: str) -> Effect:
         who, earlier = _name_pods(pods), self.old.get(disk.place)
@@ -211,16 +210,6 @@ class DataComparison:
 
     def _has_restarted(self, pod: Obj) -> bool:
         return count_restarts(pod) > count_restarts(self._find_earlier(pod) or pod)
-
-
-def _describe_files(listing: Listing) -> str:
-    if not listing.total:
-        return ""
-    if listing.databases:
-        return name_files(listing)[0]
-    *names, count = name_files(listing)
-    noun = "folder" if listing.names[0].endswith("/") else "file"
-    return f"the {noun}{'s' * (listing.total > 1)} {names[0]}" if names else count
 
 
 def _has_run(pod: Obj | None) -> bool:

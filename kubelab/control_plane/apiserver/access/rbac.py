@@ -22,12 +22,12 @@ from kubelab.api import errors
 from kubelab.api.credentials.users import MASTERS, NODES
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import NOTHING, Obj, name_of, namespace_of
+from kubelab.api.rbac.grant_records import compare_grants
 from kubelab.api.rbac.rule_resolver import get_role_key, get_subjects
 from kubelab.api.rbac.rules import AccessAttributes, iter_uncovered_actions
 from kubelab.api.rest import ADMIN, Request
 from kubelab.control_plane.apiserver import routes
 from kubelab.control_plane.apiserver.access import node_authorizer
-from kubelab.control_plane.apiserver.access.grant_records import compare_grants
 from kubelab.control_plane.apiserver.routes import Route
 
 if TYPE_CHECKING:

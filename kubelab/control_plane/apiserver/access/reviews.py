@@ -11,9 +11,10 @@ from typing import TYPE_CHECKING, Any
 from kubelab.api import errors, fielderrors
 from kubelab.api.credentials.users import MASTERS
 from kubelab.api.objects import EMPTY, Arr, Obj, get, merge_fields, without
+from kubelab.api.rbac import grant_records
 from kubelab.api.rbac.rules import AccessAttributes
 from kubelab.api.rest import Response
-from kubelab.control_plane.apiserver.access import authentication, grant_records, rbac, tokens
+from kubelab.control_plane.apiserver.access import authentication, rbac, tokens
 from kubelab.control_plane.apiserver.handlers import decoding, field_manager
 from kubelab.control_plane.apiserver.handlers.pending import PendingRequest
 from kubelab.sim.kernel import format_timestamp

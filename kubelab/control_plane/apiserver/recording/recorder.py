@@ -13,8 +13,9 @@ from typing import TYPE_CHECKING
 
 from kubelab.api import errors
 from kubelab.api.objects import EMPTY, Arr, Obj, get
+from kubelab.api.rbac import grant_records
 from kubelab.api.rest import Request, Response
-from kubelab.control_plane.apiserver.access import grant_records, rbac
+from kubelab.control_plane.apiserver.access import rbac
 from kubelab.control_plane.apiserver.handlers import decoding
 from kubelab.control_plane.apiserver.handlers.pending import PendingRequest
 from kubelab.control_plane.apiserver.recording import redaction

@@ -1,0 +1,139 @@
+"""The checkup finds the harms that leave every pod Ready, and only for as long as they last."""
+
+import pytest
+
+from kubelab import Cluster, views
+from kubelab.explain.checkup.findings import list_keys, run_checkup
+from kubelab.explain.checkup.record import Harm
+from kubelab.explain.health.problems import Problems
+from tests.explain.checkup.ready_harms import APP, CASES, MOUNT, harm, start
+from tests.support.tiers import mark_others
+
+pytestmark = pytest.mark.slow
+
+
+def list_findings(c, *harms):
+    concerns = run_checkup(Problems(c))
+    if harms:
+        return [part for one in concerns for part in one.parts if part.harm in harms]
+    return [one for one in concerns if not one.is_quiet]
+
+
+@pytest.mark.parametrize(
+    "name", mark_others(CASES, "sweep", keep=["unmounted", "limit", "evicted", "verb", "selector"])
+)
+def test_a_harm_is_found_until_it_is_repaired(name):
+    case = CASES[name]
+    c = harm(case)
+    (finding,) = [one for one in list_findings(c, case.harm) if not one.is_quiet]
+    for phrase in case.phrases:
+        assert phrase in finding.text
+
+    # Other pods in another fork have the same finding.
+    twin = c.fork()
+    twin.kubectl("delete pods --all --wait=false")
+    twin.run(45)
+    assert finding.key in list_keys(run_checkup(Problems(twin)))
+
+    c.apply(APP)
+    c.run(20)
+    assert not list_findings(c)
+
+
+def test_a_working_app_stays_quiet_through_restarts_and_scaling():
+    c = start()
+    for command in ("rollout restart deployment", "scale deploy/api --replicas=2"):
+        c.kubectl(command)
+        for _ in range(6):
+            c.run(3)
+            assert not list_findings(c, Harm.LOST_DATA, Harm.SLOW, Harm.DENIED, Harm.IDLE_RULE)
+
+
+def test_a_probe_that_waits_for_the_cpu_leads_to_the_limit():
+    c = start()
+    c.load.start("http://api/", rps=30)
+    c.kubectl("set resources deploy/api --limits=cpu=100m")
+    c.run(20)
+    assert c.run_until("deployment/api condition=Available=False", 60)
+    cause = "container server has a CPU limit of 100m"
+    assert cause in str(c.diagnose("deployment/api"))
+    assert any(cause in one.text for one in list_findings(c))
+
+
+def test_requests_that_were_always_slow_are_a_quiet_finding():
+    c = start()
+    c.load.stop()
+    c.kubectl("set resources deploy/api --limits=cpu=100m")
+    c.run(15)
+    c.load.start("http://api/", rps=3, name="later")
+    c.run(15)
+    (finding,) = list_findings(c, Harm.SLOW)
+    assert finding.is_quiet
+    assert "CPU limit of 100m" in finding.text
+
+
+def test_data_that_was_copied_to_another_claim_is_not_lost():
+    c = start()
+    c.apply("""
+        {apiVersion: v1, kind: Pod, metadata: {name: copy}, spec: {
+          restartPolicy: Never, nodeSelector: {kubernetes.io/hostname: node-1},
+          volumes: [{name: a, persistentVolumeClaim: {claimName: data}},
+                    {name: b, persistentVolumeClaim: {claimName: spare}}],
+          containers: [{name: copy, image: busybox, command: [sh, -c, "cp -r /a/* /b"],
+            volumeMounts: [{name: a, mountPath: /a}, {name: b, mountPath: /b}]}]}}""")
+    c.run(15)
+    c.apply(APP.replace("claimName: data", "claimName: spare"))
+    c.run(15)
+    assert "90" in c.kubectl("exec deploy/store -- redis-cli get seats")
+    assert not list_findings(c, Harm.LOST_DATA)
+
+
+def test_a_deleted_volume_is_a_quiet_finding_that_tells_forks_apart():
+    c = start()
+    c.kubectl("delete deploy/store pvc/data")
+    c.apply(APP)
+    c.run(20)
+    (finding,) = list_findings(c, Harm.LOST_DATA)
+    assert finding.is_quiet
+    assert "has been deleted" in finding.text
+
+
+def test_a_reopened_cluster_notices_a_later_loss(tmp_path):
+    start().save(tmp_path / "app.kubelab")
+    c = Cluster.open(tmp_path / "app.kubelab")
+    c.run(5)
+    assert not list_findings(c)
+    c.apply(APP.replace(MOUNT, ""))
+    c.run(15)
+    assert list_findings(c, Harm.LOST_DATA)
+
+
+def test_a_deleted_account_is_named_but_a_typed_request_is_not():
+    c = start()
+    c.terminal("kubectl exec deploy/mailer -- kubectl get secrets")
+    assert not list_findings(c, Harm.DENIED)
+    c.kubectl("delete serviceaccount postman")
+    c.run(35)
+    (finding,) = list_findings(c, Harm.DENIED)
+    assert "ServiceAccount postman has been deleted" in finding.text
+
+
+def test_a_rule_about_an_app_that_is_not_deployed_is_no_slip():
+    c = start()
+    c.apply(APP.replace("'app': store", "app: billing").replace('"app": store', "app: ledger"))
+    c.run(10)
+    assert not list_findings(c)
+
+
+@pytest.mark.parametrize(
+    ("name", "sentence"),
+    [
+        ("selector", "it selects app=stroe, and the pods have app=store."),
+        ("topology", "no node has the label topology.kubernetes.io/zone."),
+    ],
+)
+def test_the_scheduler_view_names_a_rule_without_effect(name, sentence):
+    c = harm(CASES[name])
+    (pod,) = [one for one in c.list("Pod") if one["metadata"]["name"].startswith("mailer")]
+    view = views.scheduler(c, pod["metadata"]["name"])
+    assert f"The anti-affinity has no effect: {sentence}" in " ".join(str(view).split())

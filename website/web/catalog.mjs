@@ -13,6 +13,10 @@ const upgradeItem = (item) => (Array.isArray(item) ? { id: item[0], title: item[
 const labelPack = ({ name, title, items, isOwn }) =>
   isOwn || !items[0]?.area ? title : name.toUpperCase();
 
+// Name each file of a pack that is not offered, with its mistake.
+export const listMistakes = ({ wrong = [] }) =>
+  wrong.map((mistake) => `A task of this pack cannot be opened. ${mistake}`);
+
 export class Catalog {
   // `actions` are the page's own: start, startExam and packOpened.
   constructor({ cluster, packs, actions }) {
@@ -137,6 +141,7 @@ export class Catalog {
     byId("test-pack").hidden = byId("remove-pack").hidden = !current.isOwn;
     const areas = [...new Set(current.items.map(({ area }) => area))];
     byId("items").replaceChildren(
+      ...listMistakes(current).map((text) => element("p", { className: "bad" }, text)),
       ...areas.flatMap((area) => {
         const items = current.items.filter((item) => item.area === area);
         const count = element("small", {}, `${countSolved(items)} of ${items.length}`);
@@ -169,7 +174,7 @@ export class Catalog {
 
   // Show the output of `kubelab practice --test` for each item.
   async test(pack) {
-    const lines = [...pack.wrong];
+    const lines = [];
     for (const { id, title } of pack.items) {
       this.tell([...lines, `${title}: testing with five seeds…`].join("\n"));
       await this.packs.ready(id);
@@ -184,9 +189,8 @@ export class Catalog {
     this.tell("Opening the pack…");
     try {
       const added = await opening;
-      const lines = added.flatMap(({ title, items, wrong, passing }) => [
+      const lines = added.flatMap(({ title, items, passing }) => [
         `${title}: ${items.length} ${items.length === 1 ? "item" : "items"}`,
-        ...wrong,
         ...(passing ? ["This browser could not save the pack for your next visit."] : []),
       ]);
       this.tell(lines.join("\n"));

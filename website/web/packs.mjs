@@ -45,14 +45,25 @@ export const dropped = async (transfer) =>
 export const chosen = (input) =>
   [...input.files].map((file) => [file.webkitRelativePath || file.name, file]);
 
+// The second pack with the folder `week3` is named `~2/week3`. That name means something only in this
+// browser, so a shared link has the path without it.
+export const toSharedPath = (path) => path.replace(/^packs\/~\d+\//, "packs/");
+
 export class Packs {
   constructor(cluster) {
     this.cluster = cluster;
     this.known = new Map();
+    this.readStorage();
+  }
+
+  // Add the stored packs that this tab does not know yet.
+  readStorage() {
     try {
-      for (const prefix of [SHARED_KEY, KEY])
-        for (const key of Object.keys(localStorage).filter((one) => one.startsWith(prefix)))
-          this.known.set(key.slice(prefix.length), JSON.parse(localStorage[key]));
+      for (const prefix of [KEY, SHARED_KEY])
+        for (const key of Object.keys(localStorage).filter((one) => one.startsWith(prefix))) {
+          const name = key.slice(prefix.length);
+          if (!this.known.has(name)) this.known.set(name, JSON.parse(localStorage[key]));
+        }
     } catch {
       /* Storage is unavailable. */
     }
@@ -83,14 +94,20 @@ export class Packs {
     return found;
   }
 
-  async take(given) {
-    let pack = await this.cluster.ask("pack", given);
-    const before = [...this.known.values()].find((one) => given.link && one.link === given.link);
+  // Python tells from the `stored` packs whether this one replaces any of them.
+  async take(given, stored) {
+    this.readStorage();
+    stored ??= [...this.known.values()];
+    let pack = await this.cluster.ask("pack", { ...given, stored });
+    const before = stored.find((one) => given.link && one.link === given.link);
     // Fall back to the stored copy when the link cannot be reached.
-    if (pack.error && before && !given.files)
-      pack = await this.cluster.ask("pack", { files: before.files, link: before.link });
+    if (pack.error && before && !given.files) {
+      const { files, link } = before;
+      pack = await this.cluster.ask("pack", { files, link, stored: [before] });
+    }
     if (pack.error) throw new Error(pack.error);
     this.known.set(pack.name, { ...pack, here: true });
+    this.latest = pack.name;
     try {
       const text = JSON.stringify(pack);
       // A second copy of a shared pack might not fit.
@@ -106,10 +123,25 @@ export class Packs {
     return [...this.known.values()].find((pack) => item.startsWith(`packs/${pack.name}/`));
   }
 
+  // Return the path that a link's task or exam has here. `title` is that of the link's pack.
+  locate(path, title, isVisit) {
+    const toFolder = ({ name }) => toSharedPath(`packs/${name}`);
+    const [shared, own] = [toSharedPath(path), this.of(`${path}/`)];
+    const namesakes = [...this.known.values()].filter(
+      (pack) => pack.title === title && `${shared}/`.startsWith(`${toFolder(pack)}/`),
+    );
+    // A shared link comes with the address of its pack, which has just been opened.
+    const preferred = [...(isVisit ? [] : [this.latest]), own?.name];
+    const pack =
+      preferred.map((name) => namesakes.find((one) => one.name === name)).find(Boolean) ??
+      namesakes[0];
+    return pack ? `packs/${pack.name}${shared.slice(toFolder(pack).length)}` : path;
+  }
+
   // A stored pack is passed to Python only when it is first needed.
   async ready(item) {
     const pack = this.of(item);
-    if (pack && !pack.here) await this.take({ files: pack.files, link: pack.link });
+    if (pack && !pack.here) await this.take({ files: pack.files, link: pack.link }, [pack]);
   }
 
   forget(name) {

@@ -1,5 +1,5 @@
 // The playground: a terminal next to the workbench, an editor or a preview, all on one cluster.
-import { Catalog } from "./catalog.mjs";
+import { Catalog, listMistakes } from "./catalog.mjs";
 import { Clock, showClock } from "./clock.mjs";
 import { Cluster } from "./cluster.mjs";
 import { byId, element, formatDuration } from "./dom.mjs";
@@ -7,7 +7,7 @@ import { showGuides } from "./guides.mjs";
 import { decodeLink, encodeLink } from "./links.mjs";
 import { MyFiles } from "./my_files.mjs";
 import { finishUpdate, serviceWorkers } from "./offline.mjs";
-import { Packs } from "./packs.mjs";
+import { Packs, toSharedPath } from "./packs.mjs";
 import { TaskPanel } from "./practice.mjs";
 import { render } from "./view.mjs";
 import { Visits } from "./visits.mjs";
@@ -450,6 +450,7 @@ async function share() {
   const pack = state.pack && packs.of(state.start.item)?.link;
   if (pack) address.searchParams.set("pack", pack);
   else address.searchParams.delete("pack");
+  if (state.pack) state.start.item = toSharedPath(state.start.item);
   address.hash = await encodeLink(state);
   history.replaceState(null, "", address);
   linkFragment = location.hash;
@@ -467,8 +468,13 @@ async function restore(link, visit = null) {
   const trusted = visit?.isTrusted === true;
   retryLink = null;
   say(`Replaying ${source}…`);
-  const item = String(link.start?.item ?? link.start?.exam ?? link.item ?? "");
-  if (link.pack) await packs.ready(`${item}/`);
+  const origin = link.start ?? link;
+  let item = String(origin.item ?? origin.exam ?? "");
+  if (link.pack) {
+    item = packs.locate(item, link.pack, Boolean(visit));
+    origin[origin.item ? "item" : "exam"] = item;
+    await packs.ready(`${item}/`);
+  }
   const wasRunning = clock.running;
   // Time stands still, so that the page stays at the step at which the link was made.
   clock.set(false);
@@ -573,6 +579,7 @@ terminal.enqueue(async () => {
   const first = pack && (await catalog.addLink(pack));
   if (location.hash.length > 1) await followFragment();
   else if (first) await start(first);
+  if (pack) for (const line of listMistakes(catalog.pack)) terminal.note(line);
   visits.offer();
   document.documentElement.dataset.kubelab = "live";
   const isBusyElsewhere = byId("catalog").open || location.hash.startsWith("#question=");

@@ -95,8 +95,20 @@ export class TaskPanel {
     const hasNewHint = previous && task.hints.length && task.hints.at(-1) !== previous.hints.at(-1);
     if (hasNewHint || isNew("solution") || isNew("warning"))
       byId("help").lastChild?.scrollIntoView({ block: "nearest" });
-    if (task.solved) this.actions.solved();
+    if (task.solved) this.showPass();
     if (task.exam?.results) this.showResults(task.exam);
+  }
+
+  // A pass that was typed or restored has not gone through `runChecks`.
+  showPass() {
+    this.round++;
+    this.goals = this.goals.map((goal) =>
+      goal.state === "met" ? goal : { text: goal.text, state: "met" },
+    );
+    byId("goals").ariaBusy = null;
+    this.showGoals();
+    this.showCount();
+    this.actions.solved();
   }
 
   showTask(task) {

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import shutil
 from base64 import b64decode, b64encode
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from importlib.util import find_spec
-from pathlib import Path
+from itertools import count
+from pathlib import Path, PurePosixPath
 from typing import Any
 
 from kubelab.learn.packs import course, packs, selection
@@ -22,6 +23,8 @@ from kubelab.learn.tasks.task_commands import TaskCommands
 
 # Where the visitor's own packs are unpacked.
 PACKS = Path("packs")
+# A pack is unpacked here until it is known whether it replaces another one.
+TRIAL_FOLDER = "~0"
 # These tasks sign a certificate, which needs the cryptography package.
 CERTIFICATE_TASKS = ("cka/user-certificate",)
 MAX_EXAM_MINUTES = 240
@@ -54,11 +57,14 @@ def build_catalog() -> list[dict[str, Any]]:
     return catalog
 
 
-def import_pack(files: dict[str, str] | None, link: str) -> dict[str, Any]:
+def import_pack(
+    files: dict[str, str] | None, link: str, stored: Sequence[Mapping[str, Any]] = ()
+) -> dict[str, Any]:
     """Load a pack from uploaded files or from a link.
 
     The result lists the valid items, the errors in the other items, and the pack's files, so that
-    the page can store them.
+    the page can store them. `stored` has earlier results. If one of them is another pack with the
+    same folder, the new one gets a name such as `~2/week3`, so that its tasks keep their own IDs.
     """
     if files is None:
         source = sources.fetch_pack(link)
@@ -67,7 +73,39 @@ def import_pack(files: dict[str, str] | None, link: str) -> dict[str, Any]:
         source = archives.pack_from_files("mine", given)
         if len(given) == 1 and archives.is_archive(next(iter(given))):
             source = archives.read_archive(*given.popitem())
-    folder = PACKS / source.folder
+    namesakes = [one for one in stored if PurePosixPath(one["name"]).name == source.folder]
+    for one in namesakes:
+        if (link and one.get("link") == link) or one["files"] in (files, _encode_files(source)):
+            return _unpack(source, one["name"], link)
+    # Two links lead to two packs, but an upload may be a revision of any.
+    if candidates := [one for one in namesakes if not (link and one.get("link"))]:
+        new = _unpack(source, f"{TRIAL_FOLDER}/{source.folder}", link)
+        shutil.rmtree(PACKS / TRIAL_FOLDER)
+        for one in candidates:
+            if _is_revision(new, one):
+                return _unpack(source, one["name"], link)
+    taken = {one["name"] for one in namesakes}
+    names = (f"~{n}/{source.folder}" if n > 1 else source.folder for n in count(1))
+    return _unpack(source, next(name for name in names if name not in taken), link)
+
+
+def _is_revision(new: Mapping[str, Any], old: Mapping[str, Any]) -> bool:
+    """Check whether two packs have the same title and a task in common."""
+    # Earlier releases stored each item as a pair of its ID and its title.
+    titles = {one["title"] if isinstance(one, dict) else one[1] for one in old["items"]}
+    has_common_task = any(one["title"] in titles for one in new["items"])
+    # An author's only task may have a mistake, before or after the revision.
+    has_same_files = new["files"].keys() == old["files"].keys() and not new["items"]
+    return new["title"] == old["title"] and (has_common_task or has_same_files or not titles)
+
+
+def _encode_files(source: archives.PackFiles) -> dict[str, str]:
+    files = source.files.items()
+    return {f"{source.folder}/{name}": b64encode(data).decode() for name, data in files}
+
+
+def _unpack(source: archives.PackFiles, pack_name: str, link: str) -> dict[str, Any]:
+    folder = PACKS / pack_name
     shutil.rmtree(folder, ignore_errors=True)
     archives.write_files(source.files, folder)
     pack = packs.load_unpacked(folder)
@@ -83,15 +121,13 @@ def import_pack(files: dict[str, str] | None, link: str) -> dict[str, Any]:
     if not items and not wrong:
         raise packs.NotFoundError("no items found; an item needs `kind: Task` and a `title`")
     return {
-        "name": folder.name,
+        "name": pack_name,
         "title": pack.title,
         "items": items,
         "wrong": wrong,
         "first": f"{place}/{Path(source.item).stem}" if source.item else "",
         "link": link,
-        "files": {
-            f"{folder.name}/{name}": b64encode(data).decode() for name, data in source.files.items()
-        },
+        "files": _encode_files(source),
     }
 
 
@@ -112,9 +148,10 @@ def choose_exam(path: str, minutes: int, seed: int, solved: list[str]) -> list[t
     """Choose tasks by domain weight, as `kubelab practice --exam` does, but unsolved ones first."""
     if not 1 <= minutes <= MAX_EXAM_MINUTES:
         raise ValueError(f"an exam takes from 1 to {MAX_EXAM_MINUTES} minutes, got {minutes}")
-    for name in solved:
-        get_progress_store().get_entry(name.removeprefix(f"{PACKS}/"))["passed"] = True
     pack, _ = packs.resolve_location(path)
+    for name in solved:
+        if name.startswith(f"{path}/"):
+            get_progress_store().get_entry(pack.name + name.removeprefix(path))["passed"] = True
     files = {n: file for n, file in pack.files.items() if f"{path}/{n}" not in CERTIFICATE_TASKS}
     pack = replace(pack, files=files)
     return selection.select_items(pack, seed, minutes, exam=True, prefers_unsolved=True)

@@ -9,7 +9,7 @@ visit can hold, starts from {"exam", "tasks", "seed"}.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any, cast
 
@@ -353,9 +353,14 @@ class Playground(worker.Page):
         self._act("task files", find_changes(before, self.task.files))
         return self._poll() | {"message": self.task.alert}
 
-    def on_pack(self, files: dict[str, str] | None = None, link: str = "") -> dict[str, Any]:
+    def on_pack(
+        self,
+        files: dict[str, str] | None = None,
+        link: str = "",
+        stored: Sequence[dict[str, Any]] = (),
+    ) -> dict[str, Any]:
         """Load one of the visitor's own packs."""
-        return practice.import_pack(files, link)
+        return practice.import_pack(files, link, stored)
 
     def on_selftest(self, item: str) -> dict[str, Any]:
         """Return the output of `kubelab practice --test` for one item."""

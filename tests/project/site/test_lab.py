@@ -647,6 +647,32 @@ def test_an_invalid_pack_is_reported(files, said):
 
 
 @pytest.mark.slow
+def test_a_pack_replaces_only_its_own_earlier_version():
+    browser, stored = Browser(), {}
+
+    def load(link="", **tasks):
+        files = encode_files(**{f"week3__{name}": text for name, text in tasks.items()})
+        pack = browser.ask("pack", files=files, link=link, stored=list(stored.values()))
+        stored[pack["name"]] = pack
+        return pack["name"]
+
+    other = TASK.replace("One pod", "A single pod")
+    assert load("https://a.example", more=TASK) == "week3"
+    assert load("https://b.example", more=other) == "~2/week3"
+    assert load("https://a.example", more=TASK, new=TASK) == "week3"
+    assert load("https://moved.example", more=other) == "~2/week3"
+    assert load(more=other + "# Revised\n") == "~2/week3"
+    assert load(more=TASK.replace("One pod", "A lonely pod")) == "~3/week3"
+    for name, title in (("week3", "One pod"), ("~2/week3", "A single pod")):
+        assert stored[name]["title"] == "week3"
+        task = browser.ask("reset", item=stored[name]["items"][0]["id"])["task"]
+        assert task["title"].startswith(title) and browser.page.session.item.id == "week3/more"
+        assert browser.ask("state")["pack"] == "week3"
+        exam = browser.ask("exam", pack=f"packs/{name}", minutes=15, seed=1, solved=[])
+        assert exam["task"]["title"].startswith(title)
+
+
+@pytest.mark.slow
 def test_no_pack_leaves_its_folder():
     browser = Browser()
     Path("mine").write_text("kept")

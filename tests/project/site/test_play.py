@@ -265,7 +265,28 @@ def test_checks_tick_off_and_progress_is_kept(visit, site):
     link = copy_link(page)
     page.goto(page.url.partition("?")[0] + "#practice")
     page.wait_for_selector("#catalog >> text=1 of 1 solved")
-    visit(reduced_motion="reduce").live("play/" + link).wait_for_selector("#solved")
+    page = visit(reduced_motion="reduce").live("play/" + link)
+    page.wait_for_selector("#solved")
+    assert page.inner_text("#count") == "2 of 2 pass"
+    assert page.locator("#goals [data-state=met]").count() == 2
+
+
+def test_two_packs_with_one_folder_are_both_kept(visit, site):
+    with zipfile.ZipFile(site / BELOW / "ours.zip", "w") as archive:
+        archive.writestr("week5/more.yaml", TASK)
+    with zipfile.ZipFile(site / BELOW / "theirs.zip", "w") as archive:
+        archive.writestr("week5/more.yaml", TASK.replace("One pod", "A single pod"))
+        archive.writestr("week5/wrong.yaml", TASK.replace("wait:", "wiat:"))
+    visitor = visit(viewport=LAPTOP, reduced_motion="reduce")
+    visitor.live("play/?pack=../ours.zip")
+    page = visitor.live("play/?pack=../theirs.zip")
+    wait_for_text(page, "wrong.yaml:7")
+    link = copy_link(page)
+    page.click("#open-catalog")
+    assert page.locator(".pack", has_text="week5").count() == 2
+    assert "wrong.yaml:7" in page.inner_text("#items")
+    other = visit(reduced_motion="reduce").live("play/" + link)
+    assert other.inner_text("#task-title").startswith("A single pod")
 
 
 def test_a_tasks_files_outlast_another_task_and_a_reload(visit, site):

@@ -9,6 +9,7 @@ from kubelab.views.core.desk import lock_of
 
 if TYPE_CHECKING:
     from kubelab.views.core.controls.control import Control
+    from kubelab.views.core.controls.remedies import PreviewedRemedy
     from kubelab.views.core.view import View
     from kubelab.views.core.widgets.task_pane import TaskPane
 
@@ -43,6 +44,7 @@ class Nesting:
         "owner",
         "prepare_display",
         "previewed_commands",
+        "remedy",
         "resize",
         "show_inside",
         "task_pane",
@@ -56,6 +58,7 @@ class Nesting:
     is_tab = False
     is_preview = False
     previewed_commands = ""
+    remedy: PreviewedRemedy | None = None
 
     @property
     def innermost(self) -> View:
@@ -93,8 +96,9 @@ class Nesting:
             self.inner.resize(width, has_large_text=has_large_text)
 
     def end_preview(self) -> None:
-        if self.inner is not None and self.inner.is_preview:
-            self.show_inside(None)
+        tab = self.open_tab
+        if tab.inner is not None and tab.inner.is_preview:
+            tab.show_inside(None)
 
     def refresh(self) -> None:
         """Redraw the view if it is displayed."""

@@ -2,7 +2,7 @@
 
 Kubernetes does not let you change a pod's DNS settings or a Service's ClusterIP, so those controls
 preview a new object on a fork. The options of the fork's view hold the draft: `ndots`, the
-`commands` that have run there, and the text of an edited `corefile`.
+`commands` that have run there, their `ending`, and the text of an edited `corefile`.
 """
 
 from __future__ import annotations
@@ -474,7 +474,8 @@ class DnsControls:
         # The picture of a query's hops has no room for Apply.
         options = {"draft": draft, "expanded": False}
         if commands := [*draft["commands"], *storing]:
-            fork = rehearse(self.view.cluster, commands).fork
+            rehearsal = rehearse(self.view.cluster, commands)
+            fork, draft["ending"] = rehearsal.fork, rehearsal.describe_ending()
             query["pod"] = _find_successor(fork, query["pod"])
             twin = self.view.show_preview(fork, commands, **query, **options)
         else:

@@ -6,7 +6,7 @@ from dataclasses import replace
 from typing import Any
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.explain.captions import Caption
+from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.traffic.dns.record import describe_response
 from kubelab.explain.traffic.policies import describe_drop
 from kubelab.network.dns.trail import Outcome, read_trail
@@ -135,7 +135,14 @@ def _describe_lookup(data: dict[str, Any]) -> Words:
         why = "Apply stores this Corefile, which CoreDNS loads within two minutes."
         if data["draft"]["restarts"]:
             why = "Apply stores this Corefile, and restarts CoreDNS, which would not reload it."
-    result_who = data["stage_actor"]
+    result_who, ending = data["stage_actor"], data["draft"].get("ending")
+    if ending and ending.is_failure and result and result.is_failure:
+        why = f"{ending.title}. {why}"
+    elif ending and ending.is_failure:
+        # A lookup can fall between two crashes, or need nothing of what has broken.
+        reason = join_sentences(ending.why, "This one lookup has still succeeded.")
+        result = Caption(f"Preview: {ending.title}", reason, is_failure=True)
+        sentence, why, who, result_who = result.text, "", "", ""
     return Words(alt, sentence, why, actor, who, tables, result, result_who, summary=summary)
 
 

@@ -15,7 +15,7 @@ from kubelab.explain.records.actions import has_changes
 from kubelab.explain.records.permissions import explain_review
 from kubelab.explain.sentences import join_sentences
 from kubelab.views.core.arguments import Misuse
-from kubelab.views.core.controls import pauses
+from kubelab.views.core.controls import pauses, remedies
 from kubelab.views.core.controls.control import (
     Control,
     Refused,
@@ -48,6 +48,9 @@ OTHER_CLUSTER = (
 EARLIER_REQUEST = "That line sent no request for this view, which still shows the earlier one."
 TOO_EARLY = "The cluster needs more time for this. Press End, and try again."
 FOLLOWED = "This view follows a real cluster, which kubelab never changes."
+NO_UNDO = "This change cannot be undone."
+# These controls make a change that kubelab has proposed or previewed.
+PROPOSALS = ("apply", "fix")
 
 
 def is_exercise(cluster: ClusterLike) -> bool:
@@ -59,6 +62,10 @@ def is_exercise(cluster: ClusterLike) -> bool:
 def list_controls(view: View, frame: dict[str, Any] | None = None) -> list[Control]:
     """Return the view's own controls, followed by those of the selection and the workbench."""
     kind = view.kind
+    if remedy := remedies.get_previewed_remedy(view):
+        # The others would act on a cluster that lacks what the picture shows.
+        own = [remedies.build_apply_button(remedy), *list_mend_controls(view)]
+        return [*own, *view.outermost.list_shared_controls(view)]
     frame = frame or (view.inner if view.inner and view.inner.is_preview else view).frame
     if view.by == SWEEP:
         return kind.sweep.inputs(frame, view.options) if kind.sweep and kind.sweep.inputs else []
@@ -203,17 +210,44 @@ def apply_setting(view: View, control: Control, value: Value) -> View:
     return view.kind.use(view, control.name, text)
 
 
-def choose_target(view: View, where: str) -> View:
-    """Return the view whose cluster an action may change, or ask the user by raising Refused."""
-    if getattr(view.cluster, "followed", False):
-        if where != COPY:
-            raise Refused(FOLLOWED, ("Try it on a copy", COPY))
-    elif where == NOW or not (view.is_past or where == COPY):
-        return view
-    elif where != COPY:
-        offers = ("Do it in the present", NOW), ("Try it in a fork from here", COPY)
-        raise Refused("You are looking at the past, which cannot be changed.", *offers)
-    return view.fork()
+def choose_target(view: View, where: str, *, needs_undo: bool = False) -> View:
+    """Return the view whose cluster an action may change, or ask the user by raising Refused.
+
+    A preview stays until there is an answer, because the answer repeats its button.
+    """
+    if where != COPY and getattr(view.cluster, "followed", False):
+        raise Refused(FOLLOWED, ("Try it on a copy", COPY))
+    if where not in (COPY, NOW):
+        if needs_undo and not _can_undo(view):
+            label = "Apply it in the present" if view.is_past else "Apply it anyway"
+            raise Refused(NO_UNDO, ("Try it in a fork", COPY), (label, NOW))
+        if view.is_past:
+            offers = ("Do it in the present", NOW), ("Try it in a fork from here", COPY)
+            raise Refused("You are looking at the past, which cannot be changed.", *offers)
+    view.end_preview()
+    return view.fork() if where == COPY else view
+
+
+def _can_undo(view: View) -> bool:
+    return not (view.cluster.history.is_served or get_journal(view.cluster).undo_refusal)
+
+
+def may_change_cluster(view: View, line: str, *, in_notebook: bool) -> bool:
+    """Check on a fork whether a typed line changes the cluster, or begins a command that can."""
+    session = get_journal(view.cluster).get_session()
+    if session is None or not session.is_idle or session.cluster is not view.cluster:
+        return False
+    try:
+        trial = Journal(view.cluster.fork())
+        trial.session = session.copy_for(view.cluster, trial.cluster)
+        trial.type("feed", line, in_notebook=in_notebook, stops_clock=True)
+    except (ValueError, TypeError):
+        # Either there can be no fork to choose, or the line is refused wherever it runs.
+        return False
+    if not trial.session.is_idle:
+        # The rest of a command has to go where its first line went, but a file has no past.
+        return trial.editor is None or trial.has_sent(trial.entries[0].start)
+    return has_changes(trial.cluster, len(view.cluster.trace))
 
 
 def open_journal(view: View) -> Journal:
@@ -231,8 +265,7 @@ def run_control(
     `has_player` says whether the page shows Step and End. It is None for a call from Python.
     """
     commands = control.build_commands(value)
-    view.end_preview()
-    view = choose_target(view, where)
+    view = choose_target(view, where, needs_undo=control.name in PROPOSALS)
     if not commands:
         if control.type == "form":
             view.alert = "Nothing was changed, because these values are already set."

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.explain.story import find_latest_start
 from kubelab.views.core.arguments import Misuse
-from kubelab.views.core.controls import dispatch, long_wait
+from kubelab.views.core.controls import dispatch, edited_texts, long_wait
 from kubelab.views.core.controls.cell import format_cell
 from kubelab.views.core.controls.control import Control, Refused, Value
 from kubelab.views.core.controls.journal import Journal, get_journal
@@ -43,6 +43,8 @@ def on_control(live: LiveView, content: Content) -> None:
         if phase == "open":
             fields = [field.to_json() for field in control.list_fields()]
             live.reply["form"] = control.to_json() | {"fields": fields}
+            if (text := edited_texts.take_undone(view, control)) is not None:
+                live.reply["form"]["undone"] = text
         return
     if control.run is None:
         live.show_result(dispatch.apply_setting(view, control, value))
@@ -67,6 +69,7 @@ def run_control(live: LiveView, control: Control, content: Content) -> None:
     if isinstance(control.run, str) and _begin_long_wait(live, control.run, where):
         return
     owner = live.view.owner
+    edited = edited_texts.find_text(owner, control, value)
     # The entries of a submenu have no place of their own.
     is_in_menu = control.place == "selection" or control.name.startswith("selected-")
     with nullcontext() if is_in_menu else _clearing_selection(owner):
@@ -75,6 +78,8 @@ def run_control(live: LiveView, control: Control, content: Content) -> None:
         )
     live.show_result(view)
     live.reply["shows_output"] = control.shows_output
+    if edited:
+        edited_texts.note_applied(view, edited)
     if control.applies:
         live.reply["applied"] = control.applies
     if error and not dispatch.awaits_result(view, view.frame):
@@ -91,7 +96,7 @@ def _clearing_selection(view: View) -> Iterator[None]:
 
 
 def on_type(live: LiveView, content: Content) -> None:
-    """Pass a line or a key to the terminal, which always works in the present."""
+    """Pass a line or a key to the terminal."""
     session = get_journal(live.view.owner.cluster).get_session()
     if session and content.get("kind") == "close_editor":
         live.reply |= close_editor(session, content, lambda: _type(live, content))
@@ -105,8 +110,9 @@ def _type(live: LiveView, content: Content) -> None:
     is_line = content.get("kind") == "feed" and get_journal(view.cluster).has_command_line
     if is_line and _begin_long_wait(live, str(text), str(content.get("where", dispatch.NOW))):
         return
-    view.end_preview()
-    view = dispatch.choose_target(view, str(content.get("where", dispatch.NOW)))
+    is_open_choice = is_line and "where" not in content and _needs_choice(live, str(text))
+    where = "" if is_open_choice else str(content.get("where", dispatch.NOW))
+    view = dispatch.choose_target(view, where)
     journal = get_journal(view.cluster)
     missed_downloads = _count_missed_downloads(journal)
     kind, text = str(content.get("kind")), None if text is None else str(text)
@@ -133,6 +139,14 @@ def _type(live: LiveView, content: Content) -> None:
         live.reply["shows_output"] = is_long
 
 
+def _needs_choice(live: LiveView, line: str) -> bool:
+    """Check for a change that is typed in the past. A look simply reads the present."""
+    view = live.view.owner
+    if not view.is_past or view.cluster.followed or get_journal(view.cluster).is_task:
+        return False
+    return dispatch.may_change_cluster(view, line, in_notebook=live.in_notebook)
+
+
 def _count_missed_downloads(journal: Journal) -> int:
     session = journal.get_session()
     return session.missed_downloads if session else 0
@@ -149,7 +163,6 @@ def _begin_long_wait(live: LiveView, line: str, where: str) -> bool:
     view = live.view.owner
     if not long_wait.parse_long_wait(get_journal(view.cluster), line):
         return False
-    view.end_preview()
     view = dispatch.choose_target(view, where)
     view.has_acted = True
     live.wait = long_wait.LongWait(dispatch.open_journal(view), line, dispatch.remember_place(view))
@@ -210,6 +223,8 @@ def on_undo_or_redo(live: LiveView, content: Content) -> None:
     else:
         move = journal.undo if is_undo else journal.redo
         move(force=where == dispatch.NOW, restore_view=dispatch.remember_place(view))
+        moved = journal.undone[-1] if is_undo else journal.done[-1]
+        edited_texts.note_move(view, moved, is_undo=is_undo)
         view.desk.refresh()
 
 

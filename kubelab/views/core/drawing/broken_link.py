@@ -174,10 +174,9 @@ class Layout:
         """Say what the button does, beside it or below it. A still picture has no button."""
         left = measure_text(mend.label, 13, True) + 40 if self.is_row else 0
         top = 0 if self.is_row else BUTTON_HEIGHT + 2
-        note = "This is tried in a fork."
-        lines = wrap_text(f"{mend.text} {note}", area.w - left, 12)
+        lines = wrap_text(mend.text, area.w - left, 12)
         if top + len(lines) * NOTE_PITCH > max(area.h, BUTTON_HEIGHT):
-            lines = [note] if top + NOTE_PITCH <= area.h else []
+            lines = []
         still = wrap_text(mend.text, area.w, 12)
         if len(still) * NOTE_PITCH > max(area.h, BUTTON_HEIGHT):
             still = [f"{mend.label}."]

@@ -1,20 +1,15 @@
-"""Find the broken link that a view shows, and offer to try its remedy in a fork."""
+"""Find the broken link that a view shows, and offer a preview of its remedy."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain.chapters.chapter import ENDING, STATE, STEP, Chapter
 from kubelab.explain.endings.record import Ending
 from kubelab.explain.health.links.wording import is_told, write_sentence
-from kubelab.explain.past import find_object
 from kubelab.explain.story import get_story
-from kubelab.explain.traffic.own_requests import build_probes, identify_call
-from kubelab.explain.traffic.probes import send_probes
-from kubelab.views.core.controls.control import Control, join_command
-from kubelab.views.core.controls.journal import get_journal
-from kubelab.views.core.controls.rehearsal import rehearse
+from kubelab.views.core.controls.control import Control
+from kubelab.views.core.controls.remedies import preview_remedy
 from kubelab.views.core.drawing.broken_link import MEND, draw_broken_link, is_drawn
 from kubelab.views.core.drawing.picture import Picture
 from kubelab.views.core.stepping import moves, projection
@@ -71,7 +66,8 @@ def describe_broken_link(view: View, headline: str) -> str:
 
 def add_broken_link(view: View, picture: Picture) -> None:
     if (ending := find_drawn_ending(view)) and ending.miss:
-        draw_broken_link(picture, ending.miss, ending.mend)
+        # The remedy of a second slip waits until that of the first has been applied.
+        draw_broken_link(picture, ending.miss, None if view.is_preview else ending.mend)
 
 
 def list_mend_controls(view: View) -> list[Control]:
@@ -80,27 +76,10 @@ def list_mend_controls(view: View) -> list[Control]:
     if not (ending and mend and mend.commands) or view.cluster.followed:
         return []
 
-    def try_mend(shown: View, _: str) -> None:
-        fork = rehearse(shown.cluster, mend.commands).fork
-        if ending.change.is_failed_request:
-            _repeat_request(fork, ending.change.request)
-        twin = shown.open_twin(fork)
-        twin.player.pass_to_present(None, was_over=False)
-        shown.show_inside(twin)
+    request = ending.change.request if ending.change.is_failed_request else 0
+
+    def preview(shown: View, _: str) -> None:
+        preview_remedy(shown, mend.commands, request)
 
     hint = "\n".join(mend.commands)
-    return [
-        Control("mend", mend.label, apply=try_mend, hint=hint, style="primary", at=(MEND, 0, 0))
-    ]
-
-
-def _repeat_request(fork: ClusterLike, start: int) -> None:
-    """Send the request that has failed once more, unless the pod that sent it is gone."""
-    call = fork.trace[start - 1]
-    pod = find_object(fork.moment(), "Pod", call.detail.get("pod") or "")
-    if pod and identify_call(call):
-        send_probes(fork, build_probes(pod, [call]))
-    elif call.verb == "curl" and not call.detail.get("pod"):
-        # Only the terminal resolves the host of an Ingress.
-        command = join_command("curl", "-k", call.detail["url"])
-        get_journal(fork).run([command], keeps_failure=True)
+    return [Control("mend", mend.label, apply=preview, hint=hint, style="primary", at=(MEND, 0, 0))]

@@ -71,6 +71,8 @@ def choose_headline(
         chosen = _add_breakage(view, step, breakage)
     chosen = chosen.add(describe_broken_link(view, chosen.to_sentence()["text"]))
     chosen = _guide(view, chosen).add(view.player.tour.describe_step())
+    if view.remedy:
+        return chosen._replace(what=f"Preview: {chosen.what}")
     return chosen if view.desk.experiment else _hide_cause(view.owner, chosen, words)
 
 

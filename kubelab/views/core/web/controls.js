@@ -1,7 +1,7 @@
 // Place a view's controls, send what the user does with them, and show the replies.
 //
-// Controls are on the picture, in the menu of the selected item, or in one of two elements that the
-// page lays out: `shared` for the workbench's row of tabs, and `more` for the ⋯ menu.
+// Controls are on the picture, in the menu of the selected item, or in an element that the page lays
+// out: `shared` for the workbench's row of tabs, `status` below the player, `more` for the ⋯ menu.
 
 import { createConsole } from "./console.js";
 import { SVG, focusStep, listen, make } from "./dom.js";
@@ -62,6 +62,8 @@ export function createControls({ root, parts, send, toggle, sizing }, svg, conne
   };
   const shared = make("div", { class: "kl-shared", role: "group", "aria-label": "Cluster" });
   const more = make("div", { class: "kl-controls kl-entries" });
+  const status = make("div", { class: "kl-controls" });
+  const syncStatus = syncControls(status, host);
   const layer = svg.appendChild(document.createElementNS(SVG, "g"));
   layer.dataset.layer = "controls";
   const [syncShared, syncMore] = [shared, more].map((box) => syncControls(box, host));
@@ -108,6 +110,19 @@ export function createControls({ root, parts, send, toggle, sizing }, svg, conne
       fields.splice(at, 0, details);
     return [{ type: "menu", name: "selection", label, fields }];
   }
+  function offerReturn({ forks = [] }) {
+    const left = forks.filter((one) => !one.is_shown);
+    const build = ({ index }, label, title) =>
+      offer(`return-${index}`, label, () => send({ command: "return", index }), title);
+    if (left.length > 1) {
+      const fields = left.map((one) => build(one, `After ${one.last}`));
+      return [{ type: "menu", name: "return", label: "Return to a fork", fields }];
+    }
+    const article = forks.length > left.length ? "other " : "";
+    return left.map((one) =>
+      build(one, `Return to the ${article}${one.kind}`, `Your last change there: ${one.last}`),
+    );
+  }
   function show(head) {
     const { undo, redo, copies } = head.console ?? {};
     const offerCommand = (command, label, action) =>
@@ -120,7 +135,9 @@ export function createControls({ root, parts, send, toggle, sizing }, svg, conne
     const copy = copies && (undo || head.experiment) && offerCommand("copy", "Copy as cell");
     latest = head;
     if (!head.tabs && shared.parentNode !== commandLine.box) commandLine.box.append(shared);
-    syncShared([...(head.controls?.header ?? []), ...history].filter(Boolean));
+    const header = [...offerReturn(head), ...(head.controls?.header ?? []), ...history];
+    syncShared(header.filter(Boolean));
+    syncStatus(head.controls?.status);
     const entries = [...describeSelection(head), ...(head.controls?.more ?? []), copy];
     selectionMenu = syncMore(entries.filter(Boolean)).get("menu/selection")?.menu;
     syncPlaced(root.dataset.layout === "files" ? [] : head.controls?.picture);
@@ -190,6 +207,7 @@ export function createControls({ root, parts, send, toggle, sizing }, svg, conne
     panel.open({ ...file, isObject: Boolean(item), onCancel }, { [spec.text ?? "Apply"]: submit });
     // The preview may have been opened in another browser.
     if (previewed && !panel.editor.isChanged) panel.editor.setText(previewed);
+    if (spec.undone !== undefined) panel.editor.restore({ text: spec.undone });
     panel.editor.goTo(line);
   }
   function showCell(code) {
@@ -253,6 +271,7 @@ export function createControls({ root, parts, send, toggle, sizing }, svg, conne
   }
   return {
     shared,
+    status,
     more,
     commandLine: commandLine.box,
     editor: panel.box,

@@ -7,7 +7,7 @@ import { button, listen, make } from "./dom.js";
 // The commands after which an output no longer describes the picture.
 const OUTDATING = [
   ...["step", "tick", "back", "chapter", "finish", "replay", "first", "guess", "scrub", "jump"],
-  ...["mine", "run", "settle", "until", "undo", "redo", "leave", "question"],
+  ...["mine", "run", "settle", "until", "undo", "redo", "leave", "return", "question"],
 ];
 // The ways to arrange a verdict and its evidence (see questions.css), the easiest to read first.
 const PLACES = ["below", "columns", "beside", "beside wide", "beside narrow"];

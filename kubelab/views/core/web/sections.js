@@ -21,6 +21,7 @@ export function buildSections({ root, parts, open, send, toggle, redraw }) {
   parts.tools.bar.append(parts.quiz.note);
   listen(parts.tools.output, "click", () => parts.controls.output.expand());
   parts.tools.own.append(more);
+  parts.tools.status.prepend(parts.controls.status);
   parts.sentence = make("div", { class: "kl-sentence", "aria-live": "polite", role: "status" });
   parts.alert = make("div", { class: "kl-alert", role: "alert" });
   for (const name of ["help", "why", "passed"])
@@ -148,6 +149,8 @@ export function showSections({ root, parts, open, send, toggle, sizing }, head, 
     time: head.clock,
     revision: head.revision ?? "",
     mode: head.mode,
+    copy: head.copy ?? "",
+    keptForks: head.forks?.length ?? 0,
     preview: Boolean(head.preview),
     over: Boolean((head.is_over || head.is_last) && !head.experiment?.options),
     recording: Boolean(head.is_recording),

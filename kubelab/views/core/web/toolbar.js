@@ -49,6 +49,10 @@ export function controls(send, toggle, playback) {
   const track = createTrack(send);
   const walk = scrubber(send);
   const place = make("div", { class: "kl-place" });
+  const clock = make("span");
+  const copyName = make("b", { class: "kl-copy", role: "status" });
+  place.append(clock, copyName);
+  const status = make("div", { class: "kl-status" });
   const note = make("span", { class: "kl-muted" });
   const finish = tool("End", "Skip to the end of the story", () => send({ command: "finish" }));
   const now = command("In the past · Go to now", "now", {}, { class: "kl-return" });
@@ -95,12 +99,13 @@ export function controls(send, toggle, playback) {
     playback.control,
     finish,
   );
+  status.append(stop, now, again, leave, fullScreen, note);
   const bar = make(
     "div",
     { class: "kl-bar", role: "toolbar", "aria-label": "Stepping" },
     player,
     place,
-    make("div", { class: "kl-status" }, stop, now, again, leave, fullScreen, note),
+    status,
     track.box,
     walk.box,
   );
@@ -228,10 +233,15 @@ export function controls(send, toggle, playback) {
       head.projector && !head.is_earlier && `seed ${head.seed}`,
     ];
     const wholeSeconds = head.clock.split(".")[0];
-    place.textContent = [wholeSeconds, ...states.filter(Boolean)].join(" · ");
+    clock.textContent = [wholeSeconds, ...states.filter(Boolean)].join(" · ");
     const isFork = head.mode === "fork";
+    // A recording has no `copy`.
+    const copy = head.copy ?? (isFork ? "fork" : "");
+    const shown = head.preview ? "Preview" : "";
+    const name = copy ? `${shown ? "Preview in" : "In"} a ${copy}` : shown;
+    if (copyName.textContent !== name) copyName.textContent = name;
     const close = head.experiment ? "Leave the question" : "Close this view";
-    const left = isFork ? "Leave the fork" : head.preview ? "Leave the preview" : close;
+    const left = head.preview ? "Leave the preview" : isFork ? "Leave the fork" : close;
     stop.hidden = !head.is_waiting;
     Object.assign(leave, {
       hidden: !head.can_leave || !stop.hidden,
@@ -239,19 +249,20 @@ export function controls(send, toggle, playback) {
       ariaLabel: left,
     });
     const isPast = head.mode === "past";
-    now.hidden = !(isPast || head.is_earlier) || head.is_recording;
+    // A remedy's Apply takes the place of the other buttons.
+    const hasApply = Boolean(head.controls?.status);
+    now.hidden = !(isPast || head.is_earlier) || head.is_recording || hasApply;
     const steps = head.chapters?.note ?? "";
     const isBrief = head.can_leave || steps || head.is_earlier || bar.offsetWidth < NARROW_BAR_PX;
     now.textContent = isBrief ? "Go to now" : "In the past · Go to now";
     const isCrowded = (head.is_earlier || isPast) && head.can_leave;
     const canReplay = head.is_at_end || (head.is_over && !head.is_recording);
-    again.hidden = !canReplay || isAsking || isCrowded;
+    again.hidden = !canReplay || isAsking || isCrowded || hasApply;
     if (!again.hidden) now.textContent = "Go to now";
-    if (!again.hidden || head.is_earlier) leave.textContent = left.split(" ")[0];
-    // There is no room beside Replay, and the command line also marks a preview.
-    const preview = head.preview && again.hidden && !head.is_earlier ? "This is a preview" : "";
-    const state = isFork ? "This is a fork" : preview;
-    note.textContent = head.can_leave || isAsking ? "" : state || steps;
+    // Beside another button, the name above says what there is to leave.
+    if (!now.hidden || hasApply || (!again.hidden && (!isFork || head.preview)))
+      leave.textContent = left.split(" ")[0];
+    note.textContent = head.can_leave || isAsking ? "" : steps;
     output.hidden = !head.console;
     details.hidden = !head.selected;
     timeline.hidden = !head.tabs;
@@ -268,6 +279,7 @@ export function controls(send, toggle, playback) {
   }
   return {
     bar,
+    status,
     own,
     show,
     step,

@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.explain.chapters.chapter import STATE
 from kubelab.sim.interface.arguments import validate_number
+from kubelab.views.core import forks
 from kubelab.views.core.arguments import Misuse, require_cluster
 from kubelab.views.core.controls import dispatch, messages
 from kubelab.views.core.controls.control import Control, join_command
@@ -139,7 +140,7 @@ def _on_scrub(live: LiveView, content: Content) -> None:
 
 
 def _on_fork(live: LiveView, content: Content) -> None:
-    live.show_result(live.view.fork())
+    live.show_result(live.view.owner.fork())
 
 
 def _on_open(live: LiveView, content: Content) -> None:
@@ -228,7 +229,8 @@ def _on_action(live: LiveView, content: Content) -> None:
 def _on_leave(live: LiveView, content: Content) -> None:
     """Close the what-if or the preview that is displayed."""
     view, outer = live.view, live.view.outer
-    if view is not live.root and outer is not None:
+    # The second click of a double click finds nothing to leave.
+    if live.can_leave and outer is not None:
         outer.show_inside(None)
         if view.desk.experiment and view.cluster is not outer.cluster:
             live.root.select("tab", "map")
@@ -317,6 +319,7 @@ COMMANDS: dict[str, Callable[[LiveView, Content], object]] = {
     "redo": messages.on_undo_or_redo,
     "copy": messages.on_copy,
     "leave": _on_leave,
+    "return": lambda live, content: forks.return_to(live, int(content["index"])),
     "finish": _on_finish,
     "step": _on_step,
     "back": _on_back,

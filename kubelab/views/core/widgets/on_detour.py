@@ -18,7 +18,7 @@ OFFSETS = {"step": 1, "tick": 1, "back": -1}
 # These are about the story or the cluster, so the map carries them out.
 MAP_COMMANDS = (
     *("finish", "now", "first", "mine", "run", "settle", "until"),
-    *("type", "undo", "redo", "fork", "rewind"),
+    *("type", "undo", "redo", "fork", "return", "rewind"),
 )
 
 

@@ -19,6 +19,7 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.sim.host import optional, reruns
 from kubelab.sim.host.gc_pause import pause_gc
+from kubelab.views.core import forks
 from kubelab.views.core.arguments import Misuse
 from kubelab.views.core.controls.control import Refused
 from kubelab.views.core.controls.dispatch import describe_console
@@ -26,6 +27,7 @@ from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.controls.long_wait import LongWait
 from kubelab.views.core.controls.manifest_files import find_saved_path
 from kubelab.views.core.controls.plain import PLAIN_CONTROL
+from kubelab.views.core.controls.remedies import end_outdated_preview
 from kubelab.views.core.desk import list_desks, lock_of
 from kubelab.views.core.drawing.names import use_names_of
 from kubelab.views.core.drawing.picture import Picture, diff_order, diff_pieces
@@ -308,7 +310,7 @@ class LiveView:
             "alert": alert,
             "searching": False,
             "is_waiting": self.wait is not None,
-            "can_leave": self._can_leave(),
+            **self._describe_copies(),
             "tables": [],
             "headline": [[], []],
             "controls": {"header": head["controls"].get("header", [])},
@@ -318,8 +320,17 @@ class LiveView:
         blank.pieces, self.sent = [], {}
         return {"update": self._update(blank, head) | {"base": 0}, "alert": alert}
 
-    def _can_leave(self) -> bool:
+    @property
+    def can_leave(self) -> bool:
+        """Whether a fork, a preview or another view stands in for the view or its tab."""
         return self.view is not self.root and not (self.view.is_tab and self.view.origin is None)
+
+    def _describe_copies(self) -> dict[str, object]:
+        return {
+            "can_leave": self.can_leave,
+            "copy": forks.name_copy(self),
+            "forks": forks.describe_kept(self),
+        }
 
     def _update(self, picture: Picture, head: dict[str, Any]) -> dict[str, Any]:
         """Build an update with the pieces that changed and the number of the update that it
@@ -347,7 +358,7 @@ class LiveView:
         tables = self.view.tables(state["words"]) if self.opened.get("tables") else []
         head = {**state["head"], "tables": tables, **self.root.describe_tabs()}
         head["is_waiting"] = self.wait is not None
-        head["can_leave"] = self._can_leave()
+        head |= self._describe_copies()
         if self.root.task_pane and not self.root.task_pane.has_only_terminal:
             head["pending"] = self._describe_pending()
         if self.is_earlier and self.bookmark is not None:
@@ -527,6 +538,8 @@ class LiveView:
                 finally:
                     # A refused action is rolled back, which replaces the terminal's clusters too.
                     self.follow_terminal()
+                    forks.keep_work(self)
+                    end_outdated_preview(self.view)
         except KeyboardInterrupt as error:
             self.stop_waiting()
             self._is_outdated = True
@@ -582,7 +595,10 @@ class LiveView:
         """Redraw after an action. If it has produced another view, display that one in place."""
         is_closed_tab = where.is_tab and where.origin is None
         if where.outermost is not self.root.outermost and not is_closed_tab:
-            self.view.owner.show_inside(where)
+            if where.cluster is self.view.owner.cluster or where.origin is None:
+                self.view.owner.show_inside(where)
+            else:
+                forks.show_fork(self, where)
         self.refresh()
 
     def close(self) -> None:
@@ -640,6 +656,7 @@ def refresh_stale_views(*_: Any) -> None:
             if live is None:
                 continue
             live.follow_terminal()
+            end_outdated_preview(live.view)
             if live.is_earlier:
                 # The view that Python holds keeps following, although it is not drawn. If that
                 # fails, the error is reported once the view is used.

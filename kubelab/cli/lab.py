@@ -21,7 +21,7 @@ from kubelab.learn.workspace.course_copy import update_copy
 from kubelab.sim.host import storage
 
 DEFAULT_FOLDER = Path("kubelab-notebooks")
-# Its settings turn off Jupyter's news prompt, which would cover the notebook.
+# Its settings turn off Jupyter's news prompt, which would cover the notebook, and compile kubelab.
 CONFIG_FOLDER = Path(__file__).with_name("jupyter_config")
 STARTUP_FILE = CONFIG_FOLDER / "startup.py"
 # The JupyterLab options that take a value.

@@ -87,6 +87,7 @@ TOUCHES_SOME = {
     "kubelab/sim/user_code/isolation.py": {"random"},
     "kubelab/cli/builtin_kubectl.py": {"threading"},
     "kubelab/cli/ssh.py": {"threading"},
+    "kubelab/cli/jupyter_config/jupyter_server_config.py": {"threading"},
     # A download has a deadline, and happens before the input that records its text.
     "kubelab/api/links.py": {"concurrent", "threading", "time"},
     "kubelab/tools/standins/sockets.py": {"threading"},

@@ -8,6 +8,7 @@ import subprocess
 import sys
 import tarfile
 from importlib import metadata
+from time import monotonic, sleep
 
 import nbformat
 import pytest
@@ -249,3 +250,23 @@ def test_without_a_known_source_the_advice_names_the_missing_packages(monkeypatc
     packages = lab.format_install_command().partition(" install ")[2]
     assert "jupyterlab>=" in packages and "anywidget>=" in packages
     assert "kubelab[" not in packages and "pytest" not in packages
+
+
+@pytest.mark.sweep
+@pytest.mark.skipif(os.name != "posix", reason="stops JupyterLab with a signal")
+def test_kubelab_is_compiled_while_jupyterlab_waits_for_the_first_lesson(user, installation):
+    cache = user.home / "bytecode"
+    package = next(installation.parent.glob("**/site-packages/kubelab"))
+    missing = [
+        cache / path.relative_to(path.anchor).with_suffix(f".{sys.implementation.cache_tag}.pyc")
+        for path in package.rglob("*.py")
+    ]
+    command = [installation / "kubelab", "lab", "--no-browser"]
+    env = {**user.env, "PYTHONPYCACHEPREFIX": str(cache)}
+    deadline = monotonic() + 600
+    with subprocess.Popen(command, cwd=user.home, env=env, stderr=subprocess.DEVNULL) as server:
+        while missing and server.poll() is None and monotonic() < deadline:
+            sleep(1)
+            missing = [path for path in missing if not path.exists()]
+        server.terminate()
+    assert missing == []

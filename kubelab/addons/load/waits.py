@@ -37,6 +37,7 @@ class Wait(NamedTuple):
         pod: The pod, as `namespace/name`.
         container: The name of the container that waits for the CPU.
         share: The CPU that it gets, and why it gets no more.
+        is_overloaded: Whether some requests have timed out in the queue for it.
         workers: How many workers the server has.
         url: The call that gets no response.
         address: The IP address at which that call has failed.
@@ -47,6 +48,7 @@ class Wait(NamedTuple):
     pod: str
     container: str = ""
     share: CpuShare | None = None
+    is_overloaded: bool = False
     workers: int = 0
     url: str = ""
     address: str = ""
@@ -78,5 +80,6 @@ def record_cpu_waits(generator: LoadGenerator, recorder: Recorder) -> None:
         if container is None or not container.running:
             del generator.servers[key]
         elif container.pod in arrivals and (queue := container.queue).mean_wait > 0:
-            wait = Wait(Awaited.CPU, container.pod, container.config.name, queue.share)
+            name = container.config.name
+            wait = Wait(Awaited.CPU, container.pod, name, queue.share, queue.is_overloaded)
             recorder.add_wait(wait, queue.mean_wait * arrivals[container.pod])

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from kubelab.explain.checkup.record import Concern, Harm, build_concern
 from kubelab.explain.checkup.services import iter_doubts
+from kubelab.explain.checkup.slowness import find_overload
 from kubelab.explain.checkup.troubles import build_from_problem
 from kubelab.explain.health.inference import get_subject
 from kubelab.explain.health.problems import Problems
@@ -29,10 +30,12 @@ def iter_failing_loads(problems: Problems) -> Iterator[Concern]:
     requests: Counter[tuple[Subject | None, str]] = Counter()
     errors: dict[tuple[Subject | None, str], Counter[FailureOrigin]] = {}
     names: dict[tuple[Subject | None, str], str] = {}
+    overloads: dict[tuple[Subject | None, str], Concern | None] = {}
     for load in getattr(cluster.world.components.get("load"), "loads", {}).values():
         if seconds := list_latest_seconds(cluster, load, problems.event):
             target = find_target(moment, load.spec)
             names.setdefault(target, load.name)
+            overloads[target] = overloads.get(target) or find_overload(problems, load, seconds)
             requests[target] += sum(one.requests for one in seconds)
             errors.setdefault(target, Counter()).update(load.recorder.count_origins(seconds))
     for (service, name), origins in errors.items():
@@ -43,7 +46,7 @@ def iter_failing_loads(problems: Problems) -> Iterator[Concern]:
         symptom = f"{share:.0%} of the requests to {name} fail"
         failed_at = Subject("Service", find_service(moment, origin.address, 0)[0])
         about = [one for end in (service, failed_at) if end for one in _list_ends(problems, end)]
-        root = find_root(problems, origin)
+        root = find_root(problems, origin) or overloads[service, name]
         concern = build_concern(
             problems,
             Harm.REQUESTS_FAIL,

@@ -208,6 +208,24 @@ def _iter_routes(problems: Problems, subjects: Iterable[Subject]) -> Iterator[Su
                 yield get_subject(obj)
 
 
+def find_overload(problems: Problems, load: Load, latest: list[SecondStats]) -> Concern | None:
+    """Return the lack of CPU in the pod at which most of a load's latest failures have begun."""
+    failures: Counter[int] = Counter()
+    for second in latest:
+        failures.update(dict(second.failures))
+    pods = [load.recorder.failures[kind].pod for kind, _ in failures.most_common(1)]
+    for wait, _ in (one for second in reversed(latest) for one in second.waits):
+        subject = Subject("Pod", wait.pod)
+        if (
+            wait.is_overloaded
+            and wait.pod in pods
+            and find_subject(problems.stored.moment, subject)
+        ):
+            reason, cause = _describe(problems, wait)
+            return build_concern(problems, Harm.SLOW, subject, reason, cause)
+    return None
+
+
 def iter_starved_probes(problems: Problems) -> Iterator[Concern]:
     """Yield the apps whose probes fail for lack of CPU. Their load may get no response at all."""
     for subject, holds in problems.holds.items():

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from functools import cached_property
 from typing import NamedTuple
 
+from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.helpers.links import labels
 from kubelab.api.helpers.links.record import FieldPath, Grade, Link, Miss
 from kubelab.api.helpers.links.table import get_pod_path, iter_paths, read_end
@@ -138,6 +139,13 @@ class IdleRules:
         if link is Link.POD_LABEL and not are_labels_known:
             return miss._replace(found=miss.found.without_patch())
         return None
+
+
+def describe_idle_placement(cluster: ClusterLike, moment: SnapshotLike, pod: Obj) -> str:
+    """Return a sentence about the first of a pod's rules that has no effect, except in a task."""
+    rules = IdleRules(Stored(moment, cluster.world.now)).iter_placement_rules(pod)
+    rule = None if cluster.history.hides_causes else next(rules, None)
+    return f"The {rule.noun} has no effect: {rule.reason}." if rule else ""
 
 
 def _describe(miss: Miss, holders: str) -> str:

@@ -105,10 +105,11 @@ class CpuQueue:
         # Pairs of a time and the CPU time that had been used by then.
         self.samples = [(now, 0.0)]
         self.share = CpuShare(1.0, Constraint.PROGRAM)
-        # The requests that were accepted since the last sample, and how much longer than their CPU
-        # time they take in total. `mean_wait` is that time for one request of the sample before.
-        self.admitted, self.waited = 0, 0.0
-        self.mean_wait = 0.0
+        # The requests since the last sample, how much longer than their CPU time they have taken in
+        # total, and how many have missed their deadline for that reason.
+        self.arrived, self.waited, self.late = 0, 0.0, 0
+        # The same for the interval before that sample.
+        self.mean_wait, self.is_overloaded = 0.0, False
 
     def get_wait_time(self, now: float) -> float:
         """Return how long a request that arrives now waits before it gets the CPU."""
@@ -127,12 +128,16 @@ class CpuQueue:
         if begin < now:
             begin = now
         done = begin + (cost / speed if speed < 1.0 else cost)
+        self.arrived += 1
         if done > deadline:
             self.rejected += cost
+            # Otherwise it would be too late even with a core of its own.
+            if deadline > now + cost:
+                self.waited += deadline - now - cost
+                self.late += 1
             return None
         heapreplace(self.free, begin + cost / speed)
         self.accepted += cost
-        self.admitted += 1
         self.waited += done - now - cost
         return done
 
@@ -161,9 +166,8 @@ class CpuQueue:
             return
         offered = self.accepted + self.rejected
         self.demand, self.offered = (offered - self.offered) / elapsed, offered
-        # If every request was rejected, each would have had to wait for the whole queue.
-        self.mean_wait = self.waited / self.admitted if self.admitted else self.get_wait_time(now)
-        self.admitted, self.waited = 0, 0.0
+        self.mean_wait, self.is_overloaded = self.waited / max(self.arrived, 1), self.late > 0
+        self.arrived, self.waited, self.late = 0, 0.0, 0
         if elapsed > IDLE_SECONDS and max(self.free) < now:
             # Date the work before a pause correctly, instead of spreading it over the pause.
             end = max(*self.free, self.samples[-1][0])

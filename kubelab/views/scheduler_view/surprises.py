@@ -20,8 +20,7 @@ from kubelab.control_plane.scheduler.plugins.podtopologyspread import (
     list_matching_pods,
     matches_node_inclusion_policies,
 )
-from kubelab.explain.health.idle_rules import IdleRules
-from kubelab.explain.health.inference import Stored
+from kubelab.explain.health.idle_rules import describe_idle_placement
 from kubelab.explain.readers.rejections import NODE_STATE, format_selector, name_domain
 from kubelab.explain.scheduling.admissions import describe_missing_rule
 from kubelab.explain.scheduling.scene import MAX_SEARCHED_NODES, is_old_revision
@@ -55,7 +54,7 @@ def find_surprise(
     if record.surprise is None:
         record.surprise = {}
         text = _describe_lost_preference(scene, record, data)
-        if slip := _describe_slip(cluster, scene):
+        if slip := describe_idle_placement(cluster, scene.moment, scene.pod):
             record.surprise = {"kind": "rule", "text": slip}
         elif text := text or _describe_unavoidable_peer(scene, record):
             record.surprise = {"kind": "preference", "text": text}
@@ -175,14 +174,6 @@ def _describe_unavoidable_peer(scene: Scene, record: DecisionRecord) -> str:
                 f"already had a pod with {selector}."
             )
     return ""
-
-
-def _describe_slip(cluster: ClusterLike, scene: Scene) -> str:
-    """Name a rule of the pod that a likely slip leaves without effect, unless that is a task."""
-    assert scene.pod is not None
-    rules = IdleRules(Stored(scene.moment, cluster.world.now)).iter_placement_rules(scene.pod)
-    rule = None if scene.hides_causes else next(rules, None)
-    return f"The {rule.noun} has no effect: {rule.reason}." if rule else ""
 
 
 def _describe_idle_rule(scene: Scene, record: DecisionRecord) -> str:

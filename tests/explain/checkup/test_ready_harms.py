@@ -60,6 +60,19 @@ def test_a_probe_that_waits_for_the_cpu_leads_to_the_limit():
     assert any(cause in one.text for one in list_findings(c))
 
 
+def test_requests_that_time_out_on_a_busy_node_lead_to_the_missing_cpu_request():
+    c = start()
+    c.apply(APP.replace("resources: {limits: {cpu: 1000m}}", ""))
+    c.run(15)
+    c.apply("""
+        {apiVersion: apps/v1, kind: DaemonSet, metadata: {name: hog}, spec: {
+          selector: {matchLabels: {app: hog}}, template: {metadata: {labels: {app: hog}}, spec: {
+            containers: [{name: hog, image: polinux/stress, command: [stress, --cpu, "8"],
+                          resources: {requests: {cpu: "3"}}}]}}}}""")
+    c.run(25)
+    assert any("container server has no CPU request" in one.text for one in list_findings(c))
+
+
 def test_requests_that_were_always_slow_are_a_quiet_finding():
     c = start()
     c.load.stop()

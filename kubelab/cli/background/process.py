@@ -37,8 +37,6 @@ LOCK_SECONDS = 2
 SAVE_SECONDS = 20
 # How often to look for served clusters whose process has died.
 CLEANUP_SECONDS = 0.5
-# Saving gets at most this share of the time, however large the state is.
-MAX_LOAD = 0.02
 # How long an idle process waits for the next command of a lab sheet.
 IDLE_SECONDS = 20
 MAX_FILE_BYTES = 1_000_000
@@ -85,21 +83,27 @@ class BackgroundProcess:
     def __init__(self, home: Home) -> None:
         self.home = home
         self.workstation = HostWorkstation(home)
+        self.workstation.on_waiting = self._save_if_due
         # Held while a command runs or the state is saved.
         self.lock = threading.Lock()
         self.is_exiting = False
         self.last_command = time.monotonic()
+        self.next_save = time.monotonic() + SAVE_SECONDS
 
     def run(self) -> None:
         home, workstation = self.home, self.workstation
         workstation.stop_signals = signals.collect_signals(signal.SIGINT, signal.SIGTERM)
-        if home.address_file.exists():
-            home.address_file.unlink()
+        has_crashed = home.address_file.exists()
+        home.address_file.unlink(missing_ok=True)
+        notices = workstation.state.load()
+        if has_crashed:
+            saves = workstation.state.describe_saves()
             workstation.notices.append(
                 "the background process ended unexpectedly, so its clusters are stopped. Starting "
-                f"one restores the state that was saved last. The log is in {home.log_file}."
+                f"one restores the state that was saved last{saves and f' ({saves})'}. "
+                f"The log is in {home.log_file}."
             )
-        workstation.notices += workstation.state.load()
+        workstation.notices += notices
         server = ControlServer(self.handle_request)
         address = {
             "pid": os.getpid(),
@@ -129,7 +133,6 @@ class BackgroundProcess:
 
     def _run_until_idle(self, stop_signals: list[int]) -> None:
         """Do the periodic work. The process also ends if its folder is deleted."""
-        next_save = time.monotonic() + SAVE_SECONDS
         next_cleanup = 0.0
         revisions: list[int] = []
         while not (stop_signals or self.is_exiting) and self.home.address_file.exists():
@@ -149,20 +152,22 @@ class BackgroundProcess:
                         next_cleanup = time.monotonic() + CLEANUP_SECONDS
                         with self._log_errors():
                             self.workstation.registry.clean_up(is_unattended=True)
-                    if time.monotonic() >= next_save:
-                        next_save = time.monotonic() + max(SAVE_SECONDS, self._save() / MAX_LOAD)
+                    self._save_if_due()
                     if time.monotonic() - self.last_command > IDLE_SECONDS and self._is_idle():
                         self.is_exiting = True
                 finally:
                     self.lock.release()
 
-    def _save(self) -> float:
-        """Save the running clusters, and return the CPU time that this took."""
-        began = time.thread_time()
+    def _save_if_due(self) -> None:
+        """Save the running clusters. The caller holds the lock, and may be a command that waits."""
+        if time.monotonic() < self.next_save:
+            return
         for local in self.workstation.list_running():
-            with self._log_errors():
-                self.workstation.state.save_cluster(local)
-        return time.thread_time() - began
+            # A cluster that is still being created is saved when its command ends.
+            if local.context in self.workstation.state.private:
+                with self._log_errors():
+                    self.workstation.state.save_cluster(local)
+        self.next_save = time.monotonic() + SAVE_SECONDS
 
     def _is_idle(self) -> bool:
         engine = self.workstation.engine

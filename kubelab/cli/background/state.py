@@ -8,14 +8,18 @@ in `NAME.private.json`.
 from __future__ import annotations
 
 import json
+import time
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
 from kubelab.api.credentials import token_stamps
+from kubelab.api.formats.durations import human_duration
 from kubelab.api.objects import name_of
 from kubelab.cli.background.home import Home
+from kubelab.cli.background.packing import Packer
 from kubelab.cluster.saving import file, workstation
 from kubelab.cluster.saving.capture import WorldReader
 from kubelab.cluster.saving.clusters import check_opens, restore_cluster
@@ -54,6 +58,8 @@ class StateFolder:
         self._protected: dict[Path, str] = {}
         self._saved_docker = workstation.capture_docker(owner)
         self._notices: list[str] = []
+        # The packer of each cluster, with the seed and the key for which it removes stamps.
+        self._packers: dict[str, tuple[tuple[str, bytes], Packer]] = {}
 
     def get_file(self, context: str, suffix: str = SUFFIX) -> Path:
         return self.home.clusters / f"{context}{suffix}"
@@ -189,8 +195,20 @@ class StateFolder:
         storage.write_file(
             self.get_file(context, PRIVATE_SUFFIX), json.dumps(data, indent=1), storage.PRIVATE
         )
-        document = token_stamps.remove_stamps(file.dump(contents), stamp_key, seed)
-        file.write(self.get_file(context), document, storage.PRIVATE)
+        if context not in self._packers or self._packers[context][0] != (seed, stamp_key):
+            remove_stamps = partial(token_stamps.remove_stamps, secret=stamp_key, seed=seed)
+            self._packers[context] = (seed, stamp_key), Packer(remove_stamps)
+        path, (_, packer) = self.get_file(context), self._packers[context]
+        storage.write_file(path, packer.pack(path, contents), storage.PRIVATE)
+
+    def describe_saves(self) -> str:
+        """Say when each cluster's file was written."""
+        times = {name: self.get_file(name).stat().st_mtime for name in self.owner.clusters}
+        return "; ".join(
+            f"{name} at {time.strftime('%Y-%m-%d %H:%M:%S', time.localtime(seconds))}, "
+            f"{human_duration(max(time.time_ns() - int(seconds * 1e9), 0))} ago"
+            for name, seconds in times.items()
+        )
 
     def save_docker(self) -> None:
         """Save Docker's state if it has changed."""
@@ -202,6 +220,7 @@ class StateFolder:
 
     def delete_cluster(self, context: str) -> None:
         self.private.pop(context, None)
+        self._packers.pop(context, None)
         for suffix in (SUFFIX, PRIVATE_SUFFIX, BACKUP_SUFFIX, ".old"):
             self.get_file(context, suffix).unlink(missing_ok=True)
 

@@ -49,6 +49,7 @@ class HostWorkstation(Workstation):
         client_folder: The working directory of that command.
         notices: Messages for the learner, which the next command prints.
         is_unattended: Whether the process is ending without a command that could print them.
+        on_waiting: Called while a command waits, and so keeps the main loop from saving.
         stop_signals: The signals that have asked the process to end.
         stop_requests: The `kubelab stop` commands that have not finished yet.
     """
@@ -61,6 +62,7 @@ class HostWorkstation(Workstation):
         self.registry = Registry(home.path)
         self.registry.migrate(home.contexts_file)
         self.is_unattended = False
+        self.on_waiting: Callable[[], None] = lambda: None
         self.stop_signals: list[int] = []
         self.stop_requests: list[object] = []
         self.client_kubeconfigs = [str(home.kubeconfig)]
@@ -127,6 +129,7 @@ class HostWorkstation(Workstation):
             if time.monotonic() >= deadline:
                 return False
             raise_if_canceled()
+            self.on_waiting()
             time.sleep(POLL_SECONDS)
         return True
 

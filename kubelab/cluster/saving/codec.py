@@ -7,7 +7,7 @@ object instead of a string. Each custom image is stored once, and is referred to
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from functools import cache
 from types import NoneType, UnionType
 from typing import TypeVar, Union, cast, get_args, get_origin, get_type_hints
@@ -21,7 +21,8 @@ T = TypeVar("T")
 # The fields whose name in a file differs from their name in the code.
 STORED_NAMES = {"program_state": "redis_keys"}
 FIELD_NAMES = {stored: name for name, stored in STORED_NAMES.items()}
-PLAIN_TYPES = frozenset((str, int, float, bool, NoneType))
+PLAIN_TYPES = frozenset((int, float, bool, NoneType))
+LONG_TEXT_LENGTH = 4096
 
 
 @cache
@@ -37,15 +38,21 @@ def get_field_types(record: type) -> dict[str, object]:
 
 
 class Encoder:
-    """Encodes values, and collects their custom images in `images`."""
+    """Encodes values, and collects their custom images in `images`.
 
-    def __init__(self) -> None:
+    `replace_long` gets each long text outside API objects, and returns what to store in its place.
+    """
+
+    def __init__(self, replace_long: Callable[[str], str] = lambda text: text) -> None:
+        self._replace_long = replace_long
         self.images: list[object] = []
         self._positions: dict[CustomImage, int] = {}
 
     def encode(self, value: object) -> object:
         if type(value) in PLAIN_TYPES:
             return value
+        if type(value) is str:
+            return self._encode_text(value)
         if isinstance(value, CustomImage):
             if value not in self._positions:
                 self._positions[value] = len(self.images)
@@ -53,13 +60,13 @@ class Encoder:
             return self._positions[value]
         if isinstance(value, FileContents):
             return {
-                "text": value,
+                "text": self._encode_text(value),
                 "mode": value.mode,
                 "owner": value.owner,
                 "padding": value.padding,
             }
         if isinstance(value, bytes):
-            return value.decode("latin-1")
+            return self._encode_text(value.decode("latin-1"))
         if isinstance(value, (tuple, list)):
             items = [item if type(item) in PLAIN_TYPES else self.encode(item) for item in value]
             fields = _get_stored_names(type(value))
@@ -67,6 +74,9 @@ class Encoder:
         if type(value) is dict:
             return {key: self.encode(item) for key, item in value.items()}
         return value
+
+    def _encode_text(self, text: str) -> str:
+        return text if len(text) < LONG_TEXT_LENGTH else self._replace_long(text)
 
 
 class Decoder:

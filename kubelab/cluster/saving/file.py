@@ -11,9 +11,9 @@ import io
 import json
 import os
 import zlib
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
-from typing import TypeVar
+from typing import NamedTuple, TypeVar
 
 from kubelab.cluster.saving.codec import Decoder, Encoder
 from kubelab.cluster.saving.schema import SavedCluster, SavedDocker
@@ -35,9 +35,17 @@ ZIP_MAGIC = b"PK\x03\x04"
 Contents = TypeVar("Contents", SavedCluster, SavedDocker)
 
 
-def dump(contents: SavedCluster | SavedDocker) -> bytes:
+class Member(NamedTuple):
+    """A compressed part of a document, with its length and its number of objects and arrays."""
+
+    data: bytes
+    size: int
+    brackets: int
+
+
+def dump(contents: SavedCluster | SavedDocker, encoder: Encoder | None = None) -> bytes:
     """Return the uncompressed document."""
-    encoder = Encoder()
+    encoder = encoder or Encoder()
     document = {
         "kind": KINDS[type(contents)],
         "format": FORMAT,
@@ -54,8 +62,17 @@ def write(path: storage.StrPath, document: bytes, mode: int | None = None) -> No
 
 def compress(path: storage.StrPath, document: bytes) -> bytes:
     """Return the contents of a document's file. Raises ValueError if it is too large."""
-    _check_size(path, document)
-    return gzip.compress(document, compresslevel=3, mtime=0)
+    return join_members(path, [pack_member(document)])
+
+
+def pack_member(part: bytes) -> Member:
+    return Member(gzip.compress(part, compresslevel=3, mtime=0), len(part), _count_brackets(part))
+
+
+def join_members(path: storage.StrPath, members: Sequence[Member]) -> bytes:
+    """Return the contents of a file from its parts. Raises ValueError if it is too large."""
+    _check_size(path, sum(one.size for one in members), sum(one.brackets for one in members))
+    return b"".join(one.data for one in members)
 
 
 def read(path: storage.StrPath) -> bytes:
@@ -72,12 +89,16 @@ def read(path: storage.StrPath) -> bytes:
                 document.write(chunk)
         except (EOFError, zlib.error, gzip.BadGzipFile):
             raise ValueError(f"{path} is damaged or incomplete; copy or save it again") from None
-    _check_size(path, document.getvalue())
+    _check_size(path, document.tell(), _count_brackets(document.getvalue()))
     return document.getvalue()
 
 
-def _check_size(path: storage.StrPath, document: bytes) -> None:
-    if len(document) > MAX_BYTES or document.count(b"{") + document.count(b"[") > MAX_BRACKETS:
+def _count_brackets(document: bytes) -> int:
+    return document.count(b"{") + document.count(b"[")
+
+
+def _check_size(path: storage.StrPath, size: int, brackets: int) -> None:
+    if size > MAX_BYTES or brackets > MAX_BRACKETS:
         raise ValueError(
             f"{path} is too large: a cluster file is limited to {MAX_BYTES // 10**6} MB and "
             f"{MAX_BRACKETS:,} JSON objects and arrays before compression; save the cluster with "

@@ -4,6 +4,7 @@ import contextlib
 import http.client
 import json
 import os
+import re
 import shutil
 import signal
 import socket
@@ -149,6 +150,7 @@ def test_the_life_of_a_background_cluster(home, run):
         time.sleep(0.05)
     stale = run("status", status=3)
     assert "ended unexpectedly" in stale.err
+    assert re.search(r"saved last \(\w+ at [-\d]+ [:\d]+, \d+s ago\)", stale.err)
     assert "Stopped" in stale.out
     assert yaml.safe_load(Path("config").read_text()) == yaml.safe_load(OWN_KUBECONFIG)
     run("delete")

@@ -10,6 +10,7 @@ Upstream: internal/controller in github.com/nginx/nginx-gateway-fabric.
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -103,23 +104,13 @@ class GatewayReconciler:
             api.get("GatewayClass", gateway["spec"]["gatewayClassName"])
         ):
             return
-        slices: dict[str, list[Obj]] = {}
-        for one in api.list("EndpointSlice"):
-            slices.setdefault(backends.get_service_key(one), []).append(one)
-        world = gateways.ClusterState(
-            {key_of(one): one for one in api.list("Service")},
-            slices,
-            {name_of(one): one for one in api.list("Namespace")},
-            api.list("ReferenceGrant"),
-            {key_of(one): one for one in api.list("Secret")},
-        )
+        world = read_state(api.list)
         listeners = gateway["spec"]["listeners"]
-        usable = [one for one in listeners if not gateways.validate_listener(gateway, one, world)]
-        self.provision(api, gateway, usable)
+        self.provision(api, gateway, list_usable_listeners(gateway, world))
         attached: dict[str, list[Obj]] = {one["name"]: [] for one in listeners}
         for route in sort_by_age(api.list("HTTPRoute")):
             self.attach_route(api, gateway, route, world, attached)
-        self.build_configuration(gateway, usable, attached, world)
+        self.configurations[get_proxy_key(gateway)] = build_configuration(gateway, attached, world)
         self.update_gateway_status(api, gateway, world, attached)
 
     def provision(self, api: Api, gateway: Obj, listeners: list[Obj]) -> None:
@@ -175,10 +166,7 @@ class GatewayReconciler:
     ) -> None:
         """Attach a route to the listeners that accept it, and update the route's status."""
         parents = []
-        for parent in get(route, "spec", "parentRefs", default=NOTHING):
-            namespace = parent.get("namespace") or namespace_of(route)
-            if (namespace, parent["name"]) != (namespace_of(gateway), name_of(gateway)):
-                continue
+        for parent in list_parent_references(route, gateway):
             attachment = gateways.attach_route(gateway, route, parent, world)
             for listener in attachment.listeners:
                 attached[listener["name"]].append(route)
@@ -190,42 +178,6 @@ class GatewayReconciler:
         others = [one for one in existing if not _is_own_parent_status(one, route, gateway)]
         if parents or len(others) < len(existing):
             self.write_status(api, route, {"parents": [*others, *parents]})
-
-    def build_configuration(
-        self,
-        gateway: Obj,
-        listeners: list[Obj],
-        attached: dict[str, list[Obj]],
-        world: gateways.ClusterState,
-    ) -> None:
-        """Compute the configuration for a Gateway's proxies."""
-        ports: dict[int, tuple[bool, list[Route]]] = {}
-        choices: dict[int, list[tuple[str, Choice]]] = {}
-        for listener in listeners:
-            secure = listener["protocol"] == gateways.HTTPS
-            if secure:
-                choice = gateways.load_certificate(gateway, listener, world)
-                hostname = listener.get("hostname", "")
-                choices.setdefault(listener["port"], []).append((hostname, choice))
-            known = ports.setdefault(listener["port"], (secure, []))[1]
-            for route in attached[listener["name"]]:
-                known += gateways.build_routes(listener, route, world)
-        targets = dict.fromkeys(
-            target for _, routes in ports.values() for route in routes for target in route.targets
-        )
-        places = {}
-        for target in targets:
-            name = f"{target.namespace}/{target.service}"
-            slices = world.slices.get(name, ())
-            places[str(target)] = backends.resolve_target(target, world.services.get(name), slices)
-        doors = (
-            PortConfig(port, tls, tuple(routes), tuple(choices.get(port, ())))
-            for port, (tls, routes) in sorted(ports.items())
-        )
-        key = f"{namespace_of(gateway)}/{proxy_name(gateway)}"
-        self.configurations[key] = ProxyConfiguration(
-            tuple(doors), tuple(sorted(places.items())), key_of(gateway)
-        )
 
     def update_gateway_status(
         self, api: Api, gateway: Obj, world: gateways.ClusterState, attached: dict[str, list[Obj]]
@@ -271,6 +223,85 @@ class GatewayReconciler:
         wanted = add_transition_times(status, existing, api.now)
         if any(existing.get(field) != value for field, value in wanted.items()):
             api.update(with_(obj, ("status",), {**existing, **wanted}), "status")
+
+
+def read_state(list_objects: Callable[[str], list[Obj]]) -> gateways.ClusterState:
+    slices: dict[str, list[Obj]] = {}
+    for one in list_objects("EndpointSlice"):
+        slices.setdefault(backends.get_service_key(one), []).append(one)
+    return gateways.ClusterState(
+        {key_of(one): one for one in list_objects("Service")},
+        slices,
+        {name_of(one): one for one in list_objects("Namespace")},
+        list_objects("ReferenceGrant"),
+        {key_of(one): one for one in list_objects("Secret")},
+    )
+
+
+def list_usable_listeners(gateway: Obj, world: gateways.ClusterState) -> list[Obj]:
+    listeners = gateway["spec"]["listeners"]
+    return [one for one in listeners if not gateways.validate_listener(gateway, one, world)]
+
+
+def list_parent_references(route: Obj, gateway: Obj) -> list[Obj]:
+    """Return the entries of a route's `parentRefs` that name a Gateway."""
+    return [
+        parent
+        for parent in get(route, "spec", "parentRefs", default=NOTHING)
+        if f"{parent.get('namespace') or namespace_of(route)}/{parent['name']}" == key_of(gateway)
+    ]
+
+
+def build_configuration(
+    gateway: Obj, attached: dict[str, list[Obj]], world: gateways.ClusterState
+) -> ProxyConfiguration:
+    """Compute the configuration for a Gateway's proxies."""
+    ports: dict[int, tuple[bool, list[Route]]] = {}
+    choices: dict[int, list[tuple[str, Choice]]] = {}
+    for listener in list_usable_listeners(gateway, world):
+        secure = listener["protocol"] == gateways.HTTPS
+        if secure:
+            choice = gateways.load_certificate(gateway, listener, world)
+            hostname = listener.get("hostname", "")
+            choices.setdefault(listener["port"], []).append((hostname, choice))
+        known = ports.setdefault(listener["port"], (secure, []))[1]
+        for route in attached[listener["name"]]:
+            known += gateways.build_routes(listener, route, world)
+    targets = dict.fromkeys(
+        target for _, routes in ports.values() for route in routes for target in route.targets
+    )
+    places = {}
+    for target in targets:
+        name = f"{target.namespace}/{target.service}"
+        slices = world.slices.get(name, ())
+        places[str(target)] = backends.resolve_target(target, world.services.get(name), slices)
+    doors = (
+        PortConfig(port, tls, tuple(routes), tuple(choices.get(port, ())))
+        for port, (tls, routes) in sorted(ports.items())
+    )
+    return ProxyConfiguration(tuple(doors), tuple(sorted(places.items())), key_of(gateway))
+
+
+def compute_configuration(
+    list_objects: Callable[[str], list[Obj]], deployment: str
+) -> ProxyConfiguration | None:
+    """Return what the controller would send to a Deployment's proxies, without writing anything."""
+    gateway = next(
+        (one for one in list_objects("Gateway") if get_proxy_key(one) == deployment), None
+    )
+    if gateway is None:
+        return None
+    world = read_state(list_objects)
+    attached: dict[str, list[Obj]] = {one["name"]: [] for one in gateway["spec"]["listeners"]}
+    for route in sort_by_age(list_objects("HTTPRoute")):
+        for parent in list_parent_references(route, gateway):
+            for listener in gateways.attach_route(gateway, route, parent, world).listeners:
+                attached[listener["name"]].append(route)
+    return build_configuration(gateway, attached, world)
+
+
+def get_proxy_key(gateway: Obj) -> str:
+    return f"{namespace_of(gateway)}/{proxy_name(gateway)}"
 
 
 def proxy_name(gateway: Obj) -> str:

@@ -20,7 +20,7 @@ from kubelab.api.client.client import Client
 from kubelab.api.client.leaderelection import Candidate
 from kubelab.api.objects import name_of
 from kubelab.cluster.faults import NODE_ROLES, SHARED, get_static_pod_host
-from kubelab.cluster.saving import nfs_volumes, scripts
+from kubelab.cluster.saving import gateways, nfs_volumes, scripts
 from kubelab.cluster.saving.assembly import assemble_world, list_own_machines
 from kubelab.cluster.saving.caches import RULE_WRITERS, StoredObjects
 from kubelab.cluster.saving.generated import regenerate_manifests
@@ -71,9 +71,11 @@ class WorldRestorer:
         self.saved = saved
         self.world: World = assemble_world(saved)
         self._stopped = dict.fromkeys(saved.faults.stopped)
-        moment = Moment(self.world.components["etcd-1"].store)
+        moment = self._moment = Moment(self.world.components["etcd-1"].store)
         self._stored = StoredObjects(moment)
         self._moves = nfs_volumes.list_moves(moment.list("PersistentVolume"))
+        # The files that got another name, for each earlier NFS volume that had files.
+        self._merged: dict[str, list[str]] = {}
         self._machines = {
             name_of(one.manifest): nfs_volumes.move_mounts(one, self._moves)
             for one in list_own_machines(saved)
@@ -190,7 +192,8 @@ class WorldRestorer:
             runtime = self.world.components[f"runtime/{node}"]
             checkpoint.restore_disk(runtime, machine.runtime)
             for source, target in self._moves.items():
-                runtime.disk.merge_volume(source, target)
+                if (renamed := runtime.disk.merge_volume(source, target)) is not None:
+                    self._merged[source] = renamed
 
     def _fill_caches(self, name: str) -> None:
         part, stale = self.world.components.get(name), self.saved.stale_caches.get(name, {})
@@ -200,9 +203,16 @@ class WorldRestorer:
 
     def _resume_components(self, containers: Iterable[RunningContainer]) -> None:
         """Start, or start again, the components that run in containers."""
-        for container in containers:
+        # A Gateway's proxy registers with the controllers that run when it starts.
+        for container in sorted(containers, key=lambda one: gateways.is_proxy(one.saved.component)):
             checkpoint.resume_program(*container)
             self._advance()
+            if (
+                gateways.is_proxy(name := container.saved.component)
+                and name in self.world.components
+            ):
+                gateways.configure_proxy(self.world, name, self._moment)
+                self._advance()
             if not container.is_control_plane:
                 self._fill_caches(container.saved.component)
 
@@ -270,7 +280,9 @@ class WorldRestorer:
         self._advance()
 
     def iter_notices(self) -> Iterator[str]:
-        """Describe the steps of scripts that happen a second time, or not at all."""
+        """Describe the steps of scripts that happen again or not at all, and merged volumes."""
+        if notice := nfs_volumes.describe_merge(self._moves, self._merged):
+            yield notice
         names: dict[str, list[str]] = {}
         hooked, signalled = [], []
         for app in self._running:

@@ -58,7 +58,7 @@ def test_the_server_and_the_path_name_the_files(tmp_path):
         assert run(cluster, "sibling", "ls /d") == run(cluster, "other", "ls /d") == []
 
 
-def test_files_that_were_saved_by_the_volume_s_name_are_merged(tmp_path, monkeypatch):
+def test_files_that_were_saved_by_the_volume_s_name_are_merged(tmp_path, monkeypatch, capsys):
     with monkeypatch.context() as patch:
         # This is where 0.14 kept them. tests/compat/test_volumes.py opens a real old file.
         patch.setattr(claims, "get_volume_path", claims.get_named_path)
@@ -73,6 +73,9 @@ def test_files_that_were_saved_by_the_volume_s_name_are_merged(tmp_path, monkeyp
         c.kubectl("delete pv retained")
         c.settle()
     c = reopen(reopen(c, tmp_path), tmp_path)
+    notices = capsys.readouterr().err
+    assert notices.count("are now merged: a, b, part.") == 1
+    assert "renamed to nas:/srv/who.b." in notices
     c.settle()
     assert run(c, "a", "ls /d") == run(c, "b", "ls /d") == ["a", "b", "same", "sub", "who", "who.b"]
     assert run(c, "b", "cat /d/who /d/who.b /d/sub/who") == ["a", "b", "part"]

@@ -203,8 +203,8 @@ class Disk:
             home[path] = files
         return home[path]
 
-    def merge_volume(self, source: str, target: str) -> None:
-        """Move a volume's files into another.
+    def merge_volume(self, source: str, target: str) -> list[str] | None:
+        """Move a volume's files into another. Return their changed names, or None if it has none.
 
         A file whose name is taken by a different file or by a directory gets the source's name
         added, so that nothing is lost.
@@ -217,7 +217,7 @@ class Disk:
             for inner in self.list_volumes_under(source)
         }
         if not moved:
-            return
+            return None
         directories = {
             str(parent)
             for folder, files in (*storage.items(), *moved.items())
@@ -233,13 +233,17 @@ class Disk:
         for folder, files in moved.items():
             self.ensure_volume(folder)
             entries += [(f"{folder}/{name}", text) for name, text in files.items()]
-        for path, text in entries:
-            is_directory = path.endswith("/")
+        renamed = []
+        for original, text in entries:
+            path, is_directory = original, original.endswith("/")
             while not is_directory and (path in directories or self.text(path) not in (None, text)):
                 path += f".{source.rpartition('/')[2]}"
             files, key = self.locate_path(normalize_path(path))
             if key:
                 files.setdefault(key + "/" * is_directory, text)
+            if path != original:
+                renamed.append(path)
+        return renamed
 
     def locate_path(self, path: str) -> tuple[dict[str, str], str]:
         """Return the files of the volume that contains an absolute path, and the path's key in

@@ -51,9 +51,13 @@ def validate_config_map(obj: Obj) -> Errors:
         yield from iter_invalid_errors(
             f"binaryData[{key}]", key, formats.validate_config_map_key(key)
         )
-    size = sum(len(text.encode()) for text in (*data.values(), *binary.values()))
-    if size > MAX_DATA_BYTES:
+    size = sum(len(text.encode()) for text in data.values())
+    if size + sum(map(_count_decoded_bytes, binary.values())) > MAX_DATA_BYTES:
         yield too_long("", MAX_DATA_BYTES)
+
+
+def _count_decoded_bytes(text: str) -> int:
+    return len(text.replace("\n", "").replace("\r", "").rstrip("=")) * 3 // 4
 
 
 def validate_secret(obj: Obj) -> Errors:
@@ -61,7 +65,7 @@ def validate_secret(obj: Obj) -> Errors:
     data, kind = obj.get("data") or EMPTY, obj.get("type") or ""
     for key in sorted(data):
         yield from iter_invalid_errors(f"data[{key}]", key, formats.validate_config_map_key(key))
-    if sum(len(text) * 3 // 4 for text in data.values()) > MAX_DATA_BYTES:
+    if sum(map(_count_decoded_bytes, data.values())) > MAX_DATA_BYTES:
         yield too_long("data", MAX_DATA_BYTES)
     for key in SECRET_KEYS.get(kind, ()):
         # Required keys may be empty, except for an SSH private key.

@@ -88,7 +88,7 @@ class InteractiveSession(ExecSession, Stream):
         if self.tty:
             self._handle_keys(text)
         else:
-            self.script.inputs[0] += text
+            self.script.append_input(0, text)
         if end:
             self._close_input()
         self.advance()

@@ -173,7 +173,7 @@ class Streams:
             if stage is None or stage.has_lost_reader:
                 self.has_broken_pipe |= bool(text)
             elif stage.sink_place < len(stage.sink.inputs):
-                stage.sink.inputs[stage.sink_place] += text
+                stage.sink.append_input(stage.sink_place, text)
         elif route.kind == "file":
             self._append_to_file(route.path, text)
         elif route.kind == "log" or (route.kind != "null" and self.output is None):
@@ -348,6 +348,13 @@ class Streams:
         """Whether stdin currently comes from a regular file."""
         holder, place = self._find_stdin()
         return any(frame.file_input == place for frame in holder.frames)
+
+    def append_input(self, place: int, text: str) -> None:
+        # Python extends a string in place only if a local variable is its sole reference. Otherwise
+        # each piece of a large upload would copy everything before it.
+        unread, self.inputs[place] = self.inputs[place], ""
+        unread += text
+        self.inputs[place] = unread
 
     def peek_input(self) -> str:
         """Return the input that is available now, without consuming it."""

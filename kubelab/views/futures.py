@@ -89,6 +89,8 @@ class Future(_Fields):
     _has_changed_later = False
     # How long the fork ran after the change had returned.
     _seconds_left = 0.0
+    # How long the change took, if that has used up the sweep's `seconds`.
+    _overrun_seconds = 0.0
     # The numbers that the change returned, by name.
     _returned: Mapping[str, object] = {}
     # The event and the time at which the run began. They differ between a followed cluster's forks.
@@ -183,7 +185,7 @@ class Futures(Tabular, ResultList[Future]):
     def _list_notes(self, spread: str) -> list[str]:
         """Explain how the runs were combined, and what limits the comparison of their loads."""
         sizes = sorted({len(group) for group in self._group_runs()})
-        notes = []
+        notes = self._describe_overruns()
         if sizes and sizes[-1] > 1:
             # The last value of an interrupted sweep has fewer runs.
             count = f"{sizes[0]} to {sizes[-1]}" if len(sizes) > 1 else sizes[0]
@@ -204,6 +206,18 @@ class Futures(Tabular, ResultList[Future]):
             notes.append(f"A scheduler plugin failed ({self._label}: {values}).")
             notes.append(f"Its first error: {broken[0]._plugin_error}")
         return notes
+
+    def _describe_overruns(self) -> list[str]:
+        late = [row for row in self if row._overrun_seconds]
+        if not late:
+            return []
+        values = ", ".join(dict.fromkeys(str(row.value) for row in late))
+        longest = math.ceil(round(max(row._overrun_seconds for row in late), 1))
+        return [
+            f"No time followed the change ({self._label}: {values}), so its later effects are "
+            "missing.",
+            f"Raise seconds well above {longest}, because it includes the change's own time.",
+        ]
 
     def _describe_equal_seeds(self) -> list[str]:
         """Warn that repeated runs had the same results, which says little about their spread."""
@@ -556,7 +570,8 @@ def run_sweep(
         start_ns, first_event = fork.world.now, len(fork.trace)
         with _report_failed_run(label, value, seed, progress):
             returned = _select_returned_numbers(change(fork, value))
-        seconds_left = max(seconds - (fork.world.now - start_ns) / SECOND, 0)
+        change_seconds = (fork.world.now - start_ns) / SECOND
+        seconds_left = max(seconds - change_seconds, 0)
         settled = fork.settle(seconds_left)
         elapsed = (fork.world.now - start_ns) / SECOND
         settled_pods = _count_pods(fork, only)
@@ -571,6 +586,7 @@ def run_sweep(
         with _report_failed_run(label, value, seed, progress):
             row.measures = _collect_measurements(fork, measure) if measure else {}
         row.seed, row._returned, row._seconds_left = seed, returned, seconds_left
+        row._overrun_seconds = 0 if seconds_left else change_seconds
         row._start = first_event, start_ns
         row._has_changed_later = settled and row.pods != settled_pods
         return row

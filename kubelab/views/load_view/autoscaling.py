@@ -9,7 +9,7 @@ from typing import Any
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import Obj, get, key_of
-from kubelab.control_plane.controllers.podautoscaler.reading import READING_KEY
+from kubelab.control_plane.controllers.podautoscaler.reading import READING_KEY, Reading
 from kubelab.explain.apps.autoscalers import (
     Check,
     describe_failed_check,
@@ -64,11 +64,13 @@ def describe_autoscaler(cluster: ClusterLike, cursor: Cursor, scaler: Obj, start
         **_follow_counts(cluster, cursor, target, start),
     }
     if metric:
+        series = _identify_series(metric)
         peak = max(
-            one.reading.measured for one in calculated if one.reading.metric == metric.metric
+            one.reading.measured for one in calculated if _identify_series(one.reading) == series
         )
         data["metric"] = {
             "name": metric.metric,
+            "series": series,
             "label": metric.label,
             "peak": metric.format_amount(peak),
             "target": metric.format_amount(metric.target),
@@ -80,6 +82,10 @@ def describe_autoscaler(cluster: ClusterLike, cursor: Cursor, scaler: Obj, start
     return data
 
 
+def _identify_series(reading: Reading) -> str:
+    return f"{reading.position} {reading.metric} {reading.is_percent}"
+
+
 def _summarize_check(cluster: ClusterLike, check: Check) -> Frame:
     reading = check.reading
     fields = ("measured", "target", "current", "proposed", "desired", "window", "recent", "limit")
@@ -87,6 +93,7 @@ def _summarize_check(cluster: ClusterLike, check: Check) -> Frame:
         "event": check.event.id,
         "time": ns_to_view_time(cluster, check.event.ns),
         "metric": reading.metric if reading.is_calculated else "",
+        "series": _identify_series(reading) if reading.is_calculated else "",
         "usage": reading.format_amount(reading.measured) if reading.is_calculated else "",
         "is_stabilized": reading.is_stabilized,
         **{field: getattr(reading, field) for field in fields},

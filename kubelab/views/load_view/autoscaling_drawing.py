@@ -117,11 +117,11 @@ def _draw_metric(picture: Picture, chart: Chart, scaler: Frame) -> None:
     """Draw what each check measured against its target. A cross marks a check that failed."""
     _draw_ground(picture, chart, "metric")
     metric, last = scaler["metric"], scaler["last"]
-    checks = [one for one in scaler["checks"] if metric and one["metric"] == metric["name"]]
+    checks = [one for one in scaler["checks"] if metric and one["series"] == metric["series"]]
     top = max((max(one["measured"] * 1.1, one["target"] * 1.5) for one in checks), default=1)
     chart, body = chart._replace(top=top), ""
     for is_shown, run in groupby(
-        scaler["checks"], lambda one: bool(checks) and one["metric"] == checks[0]["metric"]
+        scaler["checks"], lambda one: bool(checks) and one["series"] == checks[0]["series"]
     ):
         points = [(chart.time_to_x(one["time"]), chart.value_to_y(one["measured"])) for one in run]
         if is_shown:

@@ -10,7 +10,7 @@ from typing import Any, NamedTuple, TypedDict
 from kubelab.api import quantity
 from kubelab.api.objects import Obj, get, thaw
 from kubelab.control_plane.controllers.podautoscaler.horizontal import PERIOD_SECONDS
-from kubelab.control_plane.controllers.podautoscaler.reading import MEBIBYTE
+from kubelab.control_plane.controllers.podautoscaler.reading import MEBIBYTE, Reading
 from kubelab.control_plane.controllers.podautoscaler.stabilization import get_scaling_rules
 from kubelab.explain.apps.autoscalers import AUTOSCALER, find_last_check
 from kubelab.explain.captions import Caption
@@ -136,8 +136,7 @@ def list_controls(view: View, data: Mapping[str, Any]) -> list[Control]:
     # The metric must not change during a drag, so it is not the one that decides in the preview.
     check = find_last_check(view.cluster, scaler.obj, view.cursor.event)
     settings = describe_settings(scaler.obj)
-    names = [one["metric"] for one in settings["targets"]]
-    index = names.index(check.reading.metric) if check and check.reading.metric in names else 0
+    index = _find_position(settings, check.reading) if check else 0
     sliders, unit = Sliders(scaler, index), settings["targets"][index]["unit"]
     draft: Draft | None = data.get("draft")
     edits = draft["edits"] if draft else {}
@@ -164,6 +163,12 @@ def list_controls(view: View, data: Mapping[str, Any]) -> list[Control]:
         apply.then = partial(_show_period, draft["last"])
         controls.append(apply)
     return controls
+
+
+def _find_position(settings: Settings, reading: Reading) -> int:
+    """Return the index of a reading's metric. The list may have been edited since that check."""
+    same = [at for at, one in enumerate(settings["targets"]) if one["metric"] == reading.metric]
+    return reading.position if reading.position in same else next(iter(same), 0)
 
 
 def _choose_target_range(amount: float, unit: str) -> tuple[float, float, float]:

@@ -366,3 +366,18 @@ def test_a_relabeled_run_keeps_its_line(c: Cluster) -> None:
     runs.append(runs[0]._replace(value="one"))
     first, second = runs.chart("Ready").axes[0].lines
     assert first.get_xydata().tolist() == second.get_xydata().tolist()
+
+
+@pytest.mark.slow
+def test_a_change_that_uses_up_the_time_is_reported(c: Cluster) -> None:
+    def scale_late(cluster: Any, delay: int) -> None:
+        cluster.run(delay)
+        scaled(cluster, 2)
+
+    runs = c.sweep(scale_late, [1, 8], seconds=5)
+    chart = " ".join(
+        one.get_text() for one in runs.chart().findobj(lambda x: hasattr(x, "get_text"))
+    )
+    for text in (str(runs), " ".join(chart.split())):
+        assert "No time followed the change (delay: 8)" in text and "seconds well above 8" in text
+    assert "No time" not in str(c.sweep(scale_late, [1], seconds=5))

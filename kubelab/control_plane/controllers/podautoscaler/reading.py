@@ -35,6 +35,7 @@ class Reading(NamedTuple):
     Attributes:
         uid: The autoscaler's UID.
         metric: The metric's name, or nothing if none was read.
+        position: Its index in the autoscaler's metrics, several of which can have one name.
         rivals: The number of the autoscaler's other metrics, none of which called for more.
         pods: The usage of each pod that was measured, by name.
         measured: The usage of those pods alone, which is the figure that kubectl shows.
@@ -60,6 +61,7 @@ class Reading(NamedTuple):
 
     uid: str = ""
     metric: str = ""
+    position: int = 0
     rivals: int = 0
     is_percent: bool = False
     target: int = 0

@@ -180,6 +180,14 @@ class AxisStepper(_OwnStepper):
 
     has_chapters = has_user_steps = False
 
+    def skip_to_end(self) -> Stepping:
+        cluster = self.view.cluster
+        if search.can_run_ahead(cluster) and has_actions(cluster, cluster.history.hidden_until):
+            # Settling alone would not wait for periodic work, such as an autoscaler's next check.
+            self.view.stops.mark(len(cluster.trace))
+            yield from search.run_story(cluster, lambda: False)
+        return (yield from super().skip_to_end())
+
     def locate(self) -> tuple[list[Chapter], int]:
         return [], 0
 

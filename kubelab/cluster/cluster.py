@@ -45,6 +45,7 @@ from kubelab.cluster.inspection import InspectionMixin
 from kubelab.cluster.listing import WatchEvents, build_list
 from kubelab.cluster.options import ClusterOptions
 from kubelab.cluster.preregistered import are_hollow
+from kubelab.cluster.retries import iter_retry_times
 from kubelab.cluster.scheduling import SchedulerClient
 from kubelab.cluster.startup import MAX_BOOT_NS, Startup, track_etcd_call, track_user_calls
 from kubelab.control_plane.apiserver import routes
@@ -442,6 +443,9 @@ class Cluster(InspectionMixin):
             return False
         finally:
             self._condition = False
+
+    def _find_retry_ns(self, last_event: int) -> int | None:
+        return min(iter_retry_times(self, last_event), default=None)
 
     def _describe_failure_waits(self, *, with_recovery: bool) -> builtins.list[str]:
         from kubelab.cluster.failure_waits import describe_failure_waits

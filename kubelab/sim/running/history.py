@@ -63,6 +63,8 @@ class History:
     setup_end = 0
     # Whether the cluster belongs to a task, an incident or an exam, whose endings stop at symptoms.
     hides_causes = False
+    # Whether `settle` waits for a kubelet's retry. The recorded work on a task must replay alike.
+    awaits_retries = True
     # The end of what a tool such as minikube did to create the cluster, which the user did not do.
     created_at = 0
     # The events for which the user has deliberately waited, in which a story tells of every app.
@@ -350,7 +352,7 @@ class History:
         twin = History(self.world.fork())
         twin.hidden_until, twin.created_at = self.hidden_until, self.created_at
         twin.hides_causes, twin.action_starts = self.hides_causes, self.action_starts
-        twin.setup_end = self.setup_end
+        twin.setup_end, twin.awaits_retries = self.setup_end, self.awaits_retries
         twin.fork_points = self.fork_points | {len(self.world.trace)}
         twin.inputs, twin.user_waits = self.inputs.fork(), self.user_waits
         twin.stepped_until = self.stepped_until
@@ -371,7 +373,7 @@ class History:
         twin = History(world.fork())
         twin.world.trace = self.world.trace.copy_prefix(position)
         twin.world.trace.horizon = world.trace.horizon
-        twin.snapshots = kept
+        twin.snapshots, twin.awaits_retries = kept, self.awaits_retries
         twin.next_snapshot = self.next_snapshot
         if look is not None:
             look(twin.world)

@@ -130,12 +130,28 @@ class Simulation(PublicApi):
             if wait_for_failures:
                 is_default = timeout is SETTLE_TIMEOUT_SECONDS
                 return self._wait_for_failures(FAILURE_TIMEOUT_SECONDS if is_default else timeout)
-            has_settled = self.history.settle(timeout)
+            has_settled = self._settle_with_retries(timeout)
             # In an incident, finding the failure is the task.
             if has_settled and self.history.hidden_until < 0 and notices.is_called_by_user():
                 if not notices.is_called_back() and self._write_failure_note():
                     self.caches.of(notices.Notices).show("settle", self._write_failure_note)
             return has_settled
+
+    def _settle_with_retries(self, timeout: float) -> bool:
+        history, start_ns = self.history, self.world.now
+        has_settled = history.settle(timeout)
+        # Only one more attempt counts, or an object that keeps changing would prevent settling.
+        deadline, last_event = start_ns + round(timeout * SECOND), len(self.trace)
+        while has_settled and history.awaits_retries and (due := self._find_retry_ns(last_event)):
+            # An attempt is periodic work until it has made progress.
+            end_ns = max(due, self.world.now) + SECOND
+            history.run(max(min(end_ns, deadline) - self.world.now, 0) / SECOND)
+            has_settled = end_ns <= deadline and history.settle((deadline - end_ns) / SECOND)
+        return has_settled
+
+    def _find_retry_ns(self, last_event: int) -> int | None:
+        """Return the time of the next retry that may succeed, of the failures up to an event."""
+        return None
 
     def _describe_failure_waits(self, *, with_recovery: bool) -> list[str]:
         """Describe each reaction to a failure that will come by itself, in a clause."""
@@ -160,7 +176,7 @@ class Simulation(PublicApi):
 
         while True:
             self.history.run(min(FAILURE_CHECK_SECONDS, get_seconds_left()))
-            has_settled = self.history.settle(get_seconds_left())
+            has_settled = self._settle_with_retries(get_seconds_left())
             if has_settled and not self._describe_failure_waits(with_recovery=True):
                 return True
             if not get_seconds_left():

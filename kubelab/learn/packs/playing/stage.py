@@ -130,6 +130,7 @@ class Stage:
             cluster = _build_settled_cluster(nodes, self.seed, **start.options).fork()
         else:
             cluster = Cluster(start.nodes, seed=self.seed, epoch=epoch, **start.options)
+        cluster.history.awaits_retries = False
         runner = Runner(cluster, item)
         runner.limit_events()
         # In a large cluster, each call adds events, so `setup_code.py` must settle equally often.

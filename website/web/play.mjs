@@ -50,6 +50,8 @@ const RESET = "Delete this cluster and its files?";
 const RESET_TASK = "Delete this cluster? The files that you changed stay with the task.";
 const RESET_EXAM = "Delete this exam, with its clusters and files?";
 const LEAVE_EXAM = "Leave the exam? It stays under Visits, and its clock keeps running.";
+const LEAVE_FORKS =
+  "Your visit is kept, but not your changes in a fork or a question. Leave anyway?";
 // These tabs show a running cluster. The others examine one moment, so their controls pause time.
 const RUNNING_TABS = ["map", "traffic"];
 const panes = [...document.querySelectorAll("[data-pane]")];
@@ -375,9 +377,13 @@ async function beginSession(update, name, tab = "map") {
   await show({ ...update, offers_paste: false });
 }
 
+// A visit holds only the visitor's own cluster.
+const hasWorkInForks = () => Number(view?.el.querySelector(".kl").dataset.keptForks) > 0;
+
 // Keep the session's work before another one replaces it. Returns false if the visitor stays.
 async function leaveSession() {
   if (panel.isInExam && !confirm(LEAVE_EXAM)) return false;
+  if (hasWorkInForks() && !confirm(LEAVE_FORKS)) return false;
   await editor.save();
   return visits.leave();
 }
@@ -556,6 +562,7 @@ byId("browse").onsubmit = (event) => {
   preview(byId("address").value.trim());
 };
 addEventListener("hashchange", followFragment);
+addEventListener("beforeunload", (event) => hasWorkInForks() && event.preventDefault());
 showGuides(runGuideStep);
 if (location.hash === "#practice") followFragment();
 

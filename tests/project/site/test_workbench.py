@@ -51,6 +51,23 @@ def test_scale_an_app_undo_and_share_it(bench, visit):
     assert len(cluster.list("Service", "default")) == 1
 
 
+def test_a_remedy_reaches_the_terminal_and_a_fork_is_not_left_unasked(bench):
+    app = "k create deploy shop --image=nginx; k expose deploy shop --port=80 --selector=app=shpo"
+    enter(bench.page, app, "service/shop exposed")
+    assert bench.wait().finish().use("mend").sentence.startswith("Preview: ")
+    bench.press("Apply")
+    assert read(bench.page, "k get svc shop -o jsonpath={.spec.selector.app}") == "shop"
+    notice, questions = bench.page.locator("#in-fork"), []
+    assert not notice.is_visible()
+    bench.press("Fork the cluster from here").use("add-deployment", name="extra")
+    assert notice.is_visible() and "In a fork" in bench.root.inner_text()
+    bench.press("Leave the fork")
+    bench.page.on("dialog", lambda dialog: (questions.append(dialog.type), dialog.dismiss()))
+    with bench.page.expect_event("dialog"):
+        bench.page.evaluate("setTimeout(() => location.reload())")
+    assert questions == ["beforeunload"] and "extra" in bench.press("Return to the fork").drawn
+
+
 def test_look_up_the_author_of_a_value_and_go_inside_its_request(bench):
     bench.use("add-deployment", name="shop", replicas=1).finish()
     pod = bench.root.locator('[data-kind="Pod"][data-name^="default/shop-"]').first

@@ -344,6 +344,8 @@ def test_a_corefile_stays_a_draft_until_it_is_applied_or_discarded(tab):
     open_corefile(tab.press("Preview")).field.fill("junk")
     assert tab.press("Cancel").stored == [edited] and get_corefile(cluster) == stored
     assert tab.press("Apply").stored == [] and get_corefile(cluster) == edited
+    assert open_corefile(tab.press("Undo")).text == edited and get_corefile(cluster) == stored
+    assert tab.press("Preview").press("Apply").stored == []
     open_corefile(tab).field.fill(add_lines(stored, "hosts {", "db.corp 10.0.0.1", "}"))
     assert tab.page.locator(".ke-problem").inner_text().startswith("Line 8: CoreDNS will skip")
     assert tab.press("Cancel").stored == [] and open_corefile(tab).text == edited

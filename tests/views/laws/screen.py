@@ -235,6 +235,8 @@ def _iter_workbench(head):
 
 
 def _iter_toolbar(head):
+    for fork in (one for one in head["forks"] if not one["is_shown"]):
+        yield _offer("return", "return", index=fork["index"])
     console, is_past = head["console"] or {}, head["mode"] == "past"
     is_asking = "options" in (head.get("experiment") or {})
     is_over = head["is_over"] and not is_asking

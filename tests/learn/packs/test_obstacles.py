@@ -142,3 +142,61 @@ def test_a_workload_that_has_been_replaced_is_not_missed(tmp_path):
     enter(task, "kubectl delete deployment web -n shop")
     enter(task, "kubectl run other -n shop --image=nginx:nope --labels=app=web")
     assert "no longer exists" not in read_failure(task) + enter(task, "hint")
+
+
+APP_TASK = """\
+kind: Task
+title: A second worker
+text: Scale `worker` to two ready pods.
+start:
+  nodes: 1
+  do: |
+    kubectl create configmap settings --from-literal=A=1
+    kubectl create configmap spare
+    kubectl create deployment worker --image=nginx
+    kubectl set env deployment worker --from=configmap/settings
+    settle
+checks:
+- that: worker has two ready pods
+  after: skip 20s
+  kubectl: get deployment worker -o jsonpath={.status.readyReplicas}
+  says: 2
+  hint: Scale it.
+"""
+
+
+@pytest.mark.parametrize(
+    ("deleted", "replicas", "is_named"),
+    [("settings", 2, True), ("spare settings", 2, True), ("spare", 1, False)],
+)
+def test_a_deleted_object_is_named_only_if_the_check_needs_it(
+    tmp_path, deleted, replicas, is_named
+):
+    task = open_task(tmp_path, APP_TASK)
+    enter(task, f"kubectl delete cm {deleted}; kubectl scale deploy worker --replicas={replicas}")
+    for reply in (enter(task, "hint"), read_failure(task)):
+        assert ("ConfigMap settings no longer exists" in reply) == is_named
+        assert "spare" not in reply
+
+
+def test_a_load_names_its_deleted_service_even_if_more_is_wrong():
+    task = learn.challenge("app-autoscaling/rush")
+    enter(
+        task, "sed -i 's/minReplicas:.*/minReplicas: 2/; s/maxReplicas:.*/maxReplicas: 10/' web/*"
+    )
+    enter(task, "kubectl delete all --all; kubectl apply -f web/")
+    enter(task, "kubectl set resources deployment web --requests=cpu=100m")
+    for reply in (read_failure(task), enter(task, "hint")):
+        assert "Service web no longer exists" in reply and "request" not in reply
+
+
+def test_the_access_task_names_a_leftover_binding_and_a_deleted_deployment():
+    task = learn.challenge("ops-access/team")
+    for flag in ("", "-n sales"):
+        enter(task, f"kubectl create rolebinding ben --clusterrole=edit --user=ben {flag}")
+    assert "RoleBinding ben in the namespace default gives it. Delete" in read_failure(task)
+    enter(task, "kubectl delete rolebinding ben; kubectl create sa dashboard -n sales")
+    enter(task, "kubectl delete deployment dashboard -n sales")
+    assert "Deployment sales/dashboard no longer exists. Bring it back" in read_failure(task)
+    enter(task, "kubectl create rolebinding more --clusterrole=admin --user=ben -n sales")
+    assert "RoleBinding more in the namespace sales gives it." in read_failure(task)

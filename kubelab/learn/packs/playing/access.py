@@ -9,12 +9,13 @@ from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
+from functools import partial
 from itertools import product
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import SnapshotLike
-from kubelab.api.objects import name_of
+from kubelab.api.objects import Obj, name_of, namespace_of
 from kubelab.learn.packs.playing import neighbors
 from kubelab.learn.packs.playing.runner import Runner
 from kubelab.learn.packs.results.verdicts import Finding, build_failure, require
@@ -22,6 +23,7 @@ from kubelab.learn.packs.results.verdicts import Finding, build_failure, require
 # A row of `kubectl auth can-i --list`: resource, non-resource URLs, resource names and verbs.
 _RULE = re.compile(r"(\S*)\s+\[(.*?)\]\s+\[(.*?)\]\s+\[(.*?)\]\s*")
 _USER = re.compile(r"--as[ =](\S+)")
+MAX_TRIED_BINDINGS = 8
 
 
 class Permission(NamedTuple):
@@ -69,7 +71,39 @@ def require_access(
                 now = runner.cluster.moment()
                 cause = neighbors.explain_denial(now, user[1], permission.namespace, start)
                 finding = finding._replace(cause=cause)
+            elif not allowed:
+                is_allowed = partial(_says_yes, command.removeprefix("kubectl "))
+                if binding := _find_binding(runner, start, permission, is_allowed):
+                    finding = finding._replace(cause=f"{_name_binding(binding)} gives it.")
             raise build_failure(command, saw, expected, finding)
+
+
+def _says_yes(command: str, runner: Runner) -> bool:
+    return runner.kubectl(command)[1].startswith("yes")
+
+
+def _find_binding(
+    runner: Runner, start: SnapshotLike, permission: Permission, is_held: Callable[[Runner], bool]
+) -> Obj | None:
+    """Delete the learner's own bindings on a fork, and return the one that takes a permission."""
+    now, trial = runner.cluster.moment(), runner.fork()
+    bindings = [
+        binding
+        for kind in ("RoleBinding", "ClusterRoleBinding")
+        for binding in neighbors.list_new(now, start, kind)
+        if namespace_of(binding) in (None, "", permission.namespace)
+    ]
+    for binding in bindings[:MAX_TRIED_BINDINGS] if is_held(trial) else ():
+        name = shlex.quote(name_of(binding))
+        trial.kubectl(f"delete {binding['kind'].lower()} {name} -n {permission.namespace}")
+        if not is_held(trial):
+            return binding
+    return None
+
+
+def _name_binding(binding: Obj) -> str:
+    place = f" in the namespace {namespace_of(binding)}" if namespace_of(binding) else ""
+    return f"Your {binding['kind']} {name_of(binding)}{place}"
 
 
 def _name_objects(runner: Runner, subject: str, denied: list[Permission]) -> list[Permission]:
@@ -107,7 +141,29 @@ def require_limit(runner: Runner, start: Runner, subject: str, entries: Iterable
                 command = f"kubectl auth can-i --list -n {namespace} {subject}"
                 saw = f"permission to {_describe_grant(runner, subject, permission)}"
                 wanted = "only the permissions that the task asks for"
-                raise build_failure(command, saw, wanted, Finding(saw, command))
+                cause = _explain_excess(runner, start, subject, permission, limit)
+                raise build_failure(command, saw, wanted, Finding(saw, command, cause=cause))
+
+
+def _explain_excess(
+    runner: Runner, start: Runner, subject: str, permission: Permission, limit: set[Permission]
+) -> str:
+    """Name the learner's binding that gives a permission beyond the limit, if there is one."""
+
+    def is_held(trial: Runner) -> bool:
+        return permission in _list_permissions(trial, subject, permission.namespace)
+
+    binding = _find_binding(runner, start.cluster.moment(), permission, is_held)
+    if binding is None:
+        return ""
+    # Elsewhere, the binding may also give what the task asks for, and only its role is too wide.
+    is_needless = namespace_of(binding) and permission.namespace not in {
+        one.namespace for one in limit
+    }
+    is_own = len(binding["subjects"]) == 1 and binding["subjects"][0]["kind"] != "Group"
+    return f"{_name_binding(binding)} gives it." + (
+        " Delete that binding." if is_needless and is_own else ""
+    )
 
 
 def _describe_grant(runner: Runner, subject: str, permission: Permission) -> str:

@@ -26,6 +26,7 @@ from kubelab.cluster.cluster import Cluster
 from kubelab.explain.health.problems import Problems
 from kubelab.explain.sentences import to_upper
 from kubelab.explain.traffic.probes import Client, Probe
+from kubelab.learn.packs.hooks import grading_hook
 from kubelab.learn.packs.items import (
     QUESTION,
     TASK,
@@ -39,6 +40,7 @@ from kubelab.learn.packs.loading import probes
 from kubelab.learn.packs.playing import (
     access,
     changes,
+    deletions,
     drift,
     file_advice,
     folders,
@@ -76,6 +78,7 @@ if TYPE_CHECKING:
 SETTLE_SECONDS = 30
 MAX_TRIALS = 10
 UNDO = "Bring it back, or type `again` to start over."
+START_OVER = "Press Start over, which keeps your files, and then Apply."
 EMPTY_NAMESPACE = "kubelab-empty"
 # A longer response, such as a web page, would crowd out the setting that explains it.
 MAX_EFFECT_LENGTH = 50
@@ -239,6 +242,8 @@ def iter_checks(
             for other in runner.item.checks[number:]:
                 yield CheckResult(other, is_in_learners_namespace=True)
             return
+        if error is not None and is_first_failure and not runner.item.has_only_terminal:
+            error.finding = _find_deletion(error.finding, check, runner, before)
         if error is not None and runner.item.has_only_terminal:
             # What a check has seen, and even where it has looked, can point to the cause.
             error.finding = Finding(condition=check.that)
@@ -247,10 +252,26 @@ def iter_checks(
             finding = _choose_finding(error.finding, check, runner, before)
             error.finding = observations.describe_new_pods(finding, fork, runner.cluster)
             error.finding = _adapt_to_namespace(error, check, runner, before)
+            if error.finding.loss and not (error.finding.advice or error.finding.cause):
+                advice = START_OVER if runner.item.manifests else UNDO
+                error.finding = error.finding._replace(advice=advice)
         if error is not None:
             _add_internal_errors(error, later.get_world())
         has_failed |= error is not None
         yield CheckResult(check, error)
+
+
+def _find_deletion(seen: Finding, check: Check, runner: Runner, before: InitialState) -> Finding:
+    """Replace a finding if the check passes once an object that the learner has deleted is back."""
+
+    def passes(cluster: Cluster) -> bool:
+        return not Forks(cluster, before).run_check(replace(check, reports=()), runner)
+
+    # A grader needs only the result, and a new cluster has all objects of the start.
+    if seen.loss or grading_hook.get() or check.look.kind == "rebuild":
+        return seen
+    loss = deletions.describe_needed(runner, before.moment, passes)
+    return Finding(f"that {loss}", condition=check.that, loss=loss) if loss else seen
 
 
 def _add_internal_errors(error: CheckFailedError, world: World) -> None:
@@ -432,7 +453,8 @@ def _run_trial(
     elif reported := observations.describe_reports(
         runner, reports, finding, start, said.cluster, has_load=has_load
     ):
-        finding, prepared = reported, succeeded
+        lost = _describe_loss(runner, reported, None, said, before) if reported.needs else None
+        finding, prepared = (lost, []) if lost else (reported, succeeded)
     elif absence:
         finding, prepared = absence, succeeded
     elif reports and finding.probe:
@@ -457,6 +479,7 @@ def _describe_loss(
     """Say what the check's commands have needed, if the learner has deleted or stopped it."""
     needs = [one.needs for one in (seen, absence) if one and one.needs]
     needs += obstacles.iter_used_services(trial.cluster, trial.first_event, before.cluster)
+    needs += obstacles.iter_loaded_services(trial, before.cluster)
     loss = obstacles.describe_loss(needs, said.cluster, before.cluster) if needs else ""
     if not loss:
         return None

@@ -17,9 +17,10 @@ from kubelab.cluster.cluster import Cluster
 from kubelab.explain.records.actions import get_action_log
 from kubelab.learn.packs.hooks import grading_hook
 from kubelab.learn.packs.items import Check
-from kubelab.learn.packs.playing import drift, folders, namespaces
+from kubelab.learn.packs.playing import deletions, drift, folders, namespaces
 from kubelab.learn.packs.playing.checks import (
     SETTLE_SECONDS,
+    START_OVER,
     CheckResult,
     InitialState,
     iter_checks,
@@ -34,7 +35,6 @@ MAX_REMEDIES = 4
 FORGETFUL_RESOURCES = ("deployments", "horizontalpodautoscalers", "ingresses", "networkpolicies")
 FILES_WORK = "Your files work on a new cluster"
 HAS_LEFTOVER = FILES_WORK + ", but this one still has {leftover} from before."
-START_OVER = "Press Start over, which keeps your files, and then Apply."
 
 
 class Remedy(NamedTuple):
@@ -50,8 +50,9 @@ def explain_failure(result: CheckResult, runner: Runner, before: InitialState) -
     error, check = result.failed, result.check
     if error is None or not runner.item.manifests or check.look.kind == "rebuild":
         return
-    if grading_hook.get() or (error.finding.advice and not error.finding.is_remedy):
-        # A grader needs only the result, and a faulty or unapplied file has its own advice.
+    has_advice = error.finding.advice and not error.finding.is_remedy
+    if grading_hook.get() or has_advice or error.finding.loss:
+        # A grader needs only the result. A deletion and a faulty or unapplied file are named.
         return
     work = runner.read_manifests(), runner.answer
     if work == before.failed_work:
@@ -79,6 +80,11 @@ def explain_failure(result: CheckResult, runner: Runner, before: InitialState) -
     if error.finding.is_remedy and command == error.finding.command:
         advice = f"{FILES_WORK}. {error.finding.advice}"
         error.finding = error.finding._replace(observation="", advice=advice)
+        return
+    if remedy is None and deletions.list_deleted(runner, before.moment):
+        # This cluster may lack something, so what the check saw is the best that is known.
+        advice = f"{error.finding.cause} {FILES_WORK}. {START_OVER}".lstrip()
+        error.finding = error.finding._replace(advice=advice)
         return
     if remedy is None:
         advice = f"{HAS_LEFTOVER.format(leftover='something')} {START_OVER}"

@@ -73,7 +73,7 @@ def format_namespace(namespace: str) -> str:
 
 def describe_reports(
     runner: Runner,
-    reports: Iterable[Report],
+    reports: Sequence[Report],
     seen: Finding,
     start: SnapshotLike,
     own: Cluster,
@@ -95,7 +95,9 @@ def describe_reports(
             continue
         objects = answer.get("items", [answer])
         if not objects:
-            return _describe_absence(report.target, runner.cluster, start)
+            absence = _describe_absence(report.target, runner.cluster, start)
+            is_selection = " -l " in report.target
+            return absence._replace(needs=_find_workload(reports) if is_selection else None)
         if "RESTARTS" in report.fields and (restart := _describe_restart(objects)):
             return restart
         if report.fields:
@@ -108,6 +110,15 @@ def describe_reports(
     objects = [obj for _, group in listed for obj in group]
     known = _explain_new_pending_pod(runner.cluster, objects, start)
     return finding._replace(cause=known or obstacles.quote_refusal(own, objects) or finding.cause)
+
+
+def _find_workload(reports: Iterable[Report]) -> Subject | None:
+    """Return the workload that a check's reports name, which should have the pods that it lists."""
+    for match in filter(None, (_NAMED_TARGET.fullmatch(one.target) for one in reports)):
+        kind = kinds.resolve(match[1])
+        if kind and kind.kind in ("Deployment", "StatefulSet", "DaemonSet"):
+            return Subject(kind.kind, f"{match[3] or 'default'}/{match[2]}")
+    return None
 
 
 def _explain_new_pending_pod(cluster: Cluster, objects: Sequence[Obj], start: SnapshotLike) -> str:

@@ -8,7 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain, islice
+from urllib.parse import urlsplit
 
+from kubelab.addons.load.client import get_loads
 from kubelab.api.objects import Obj, get, name_of, namespace_of
 from kubelab.api.rest import build_url
 from kubelab.cluster.cluster import Cluster
@@ -20,6 +22,7 @@ from kubelab.explain.records.holds import find_subject, name_subject
 from kubelab.explain.traffic.own_requests import identify_call
 from kubelab.explain.traffic.packets import list_consequences
 from kubelab.explain.traffic.probes import DNS_SERVICE
+from kubelab.learn.packs.playing.runner import Runner
 from kubelab.network.resolvconf import CLUSTER_DNS
 from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
@@ -41,12 +44,24 @@ def iter_used_services(trial: Cluster, first_event: int, start: Cluster) -> Iter
             yield DNS_SERVICE
         pod, _, host = identify_call(call).partition(" ")
         namespace = pod.partition("/")[0]
-        now, before = (
-            [one for one in cluster.moment().list("Service") if is_name_of(one, host, namespace)]
-            for cluster in (trial, start)
-        )
-        # The name may now lead to a Service that has taken the old one's place.
-        yield from map(get_subject, now or before)
+        yield from _find_services(host, namespace, trial, start)
+
+
+def iter_loaded_services(trial: Runner, start: Cluster) -> Iterator[Subject]:
+    """Yield the Services to which a check has sent a load of its own."""
+    for name, load in get_loads(trial.cluster.world).items():
+        if name in trial.load_starts:
+            host = urlsplit(f"//{load.spec.url.rpartition('://')[2]}").hostname or ""
+            yield from _find_services(host, "default", trial.cluster, start)
+
+
+def _find_services(host: str, namespace: str, trial: Cluster, start: Cluster) -> list[Subject]:
+    now, before = (
+        [one for one in cluster.moment().list("Service") if is_name_of(one, host, namespace)]
+        for cluster in (trial, start)
+    )
+    # The name may now lead to a Service that has taken the old one's place.
+    return list(map(get_subject, now or before))
 
 
 def describe_loss(needs: Iterable[Subject], cluster: Cluster, start: Cluster) -> str:

@@ -35,6 +35,8 @@ from kubelab.tools.serve.server import STOPPING
 TICK_SECONDS = 0.1
 LOCK_SECONDS = 2
 SAVE_SECONDS = 20
+# Commands get this much time between two saves, however slow those are.
+MIN_SAVE_PAUSE_SECONDS = 5
 # How often to look for served clusters whose process has died.
 CLEANUP_SECONDS = 0.5
 # How long an idle process waits for the next command of a lab sheet.
@@ -160,14 +162,15 @@ class BackgroundProcess:
 
     def _save_if_due(self) -> None:
         """Save the running clusters. The caller holds the lock, and may be a command that waits."""
-        if time.monotonic() < self.next_save:
+        began = time.monotonic()
+        if began < self.next_save:
             return
         for local in self.workstation.list_running():
             # A cluster that is still being created is saved when its command ends.
             if local.context in self.workstation.state.private:
                 with self._log_errors():
                     self.workstation.state.save_cluster(local)
-        self.next_save = time.monotonic() + SAVE_SECONDS
+        self.next_save = max(began + SAVE_SECONDS, time.monotonic() + MIN_SAVE_PAUSE_SECONDS)
 
     def _is_idle(self) -> bool:
         engine = self.workstation.engine

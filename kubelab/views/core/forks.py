@@ -34,6 +34,14 @@ def name_copy(live: LiveView) -> str:
     return QUESTION if view.desk.experiment else FORK
 
 
+def name_departure(live: LiveView) -> str:
+    """Return what Leave closes: `preview`, `fork`, `question` or `view`."""
+    view = live.view
+    if view.is_preview:
+        return "preview"
+    return name_copy(live) if view.outer and view.outer.cluster is not view.cluster else "view"
+
+
 def show_fork(live: LiveView, twin: View) -> None:
     """Display a new fork in the place of any that is open, so that Leave leads to the original."""
     home = live.root

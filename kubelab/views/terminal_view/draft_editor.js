@@ -150,6 +150,20 @@ export class DraftEditor extends FileEditor {
     this.focus();
   }
 
+  // Receive a text whose action has been undone. Once the cluster has moved on, it is only offered.
+  takeBack({ text, is_current: isCurrent }) {
+    if (!this.file) return;
+    if (isCurrent) {
+      const { selectionStart } = this.input;
+      if (!isSameText(text, this.text)) this.restore({ text });
+      this.input.setSelectionRange(selectionStart, selectionStart);
+      this.say("This is the text that you have undone.");
+    } else if (!this.listRecords().some((one) => isSameText(one.text, text))) {
+      this.store.put({ ...this.scope, key: createDraftKey(), text, base: "", time: Date.now() });
+      this.drawOffers();
+    }
+  }
+
   setText(text) {
     this.open(text, this.isYaml);
     this.onInput();

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import deque
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -11,8 +12,10 @@ from kubelab.views.core.controls.journal import MAX_UNDO_STEPS, Action, Mark, ge
 if TYPE_CHECKING:
     from kubelab.views.core.view import View
 
-# The name of a file or a control, and the object that the control edits, if any.
+# A file's name, a control's name or an object's UID, and the object that the control edits, if any.
 type Editor = tuple[str, tuple[str, str] | None]
+
+UID_LINE = re.compile(r'^ +"?uid"?: .*', re.MULTILINE)
 
 
 class EditedText(NamedTuple):
@@ -25,7 +28,7 @@ class _EditedTexts:
 
     def __init__(self) -> None:
         self.applied: deque[tuple[Mark, EditedText]] = deque(maxlen=MAX_UNDO_STEPS)
-        self.undone: dict[Editor, str] = {}
+        self.undone: dict[Editor, tuple[Mark, str]] = {}
 
 
 def find_text(view: View, control: Control, value: Value) -> EditedText | None:
@@ -49,17 +52,32 @@ def note_move(view: View, action: Action, *, is_undo: bool) -> None:
     texts = view.cluster.caches.of(_EditedTexts)
     for start, (editor, text) in texts.applied:
         if start is action.start and is_undo:
-            texts.undone[editor] = text
+            texts.undone[editor] = start, text
         elif start is action.start:
             texts.undone.pop(editor, None)
 
 
-def take_undone(view: View, control: Control) -> str | None:
-    """Return an undone text for the editor that opens. From then on, the browser keeps it."""
-    if (area := _find_area(control)) is None:
-        return None
+def take_undone(view: View, editor: Editor | None) -> dict[str, object]:
+    """Return the part of a reply that hands an undone text to the browser, which then keeps it."""
     texts: _EditedTexts = view.cluster.caches.of(_EditedTexts)
-    return texts.undone.pop(_identify_editor(view, control, area), None)
+    if editor not in texts.undone:
+        return {}
+    start, text = texts.undone.pop(editor)
+    # After another change, the text could overwrite it, so the editor only offers the text.
+    is_current = not get_journal(view.cluster).has_changes(start.inputs)
+    return {"undone": {"text": text, "is_current": is_current}}
+
+
+def find_form_editor(view: View, control: Control) -> Editor | None:
+    area = _find_area(control)
+    return _identify_editor(view, control, area) if area else None
+
+
+def find_kubectl_editor(view: View) -> Editor | None:
+    """Identify an open `kubectl edit` by its object, because its file has a new name each time."""
+    path, text = get_journal(view.cluster).editor or ("", "")
+    uid = UID_LINE.search(text) if "/kubectl-edit-" in path else None
+    return (uid[0], None) if uid else None
 
 
 def _find_area(control: Control) -> Control | None:

@@ -43,8 +43,8 @@ def on_control(live: LiveView, content: Content) -> None:
         if phase == "open":
             fields = [field.to_json() for field in control.list_fields()]
             live.reply["form"] = control.to_json() | {"fields": fields}
-            if (text := edited_texts.take_undone(view, control)) is not None:
-                live.reply["form"]["undone"] = text
+            editor = edited_texts.find_form_editor(view, control)
+            live.reply |= edited_texts.take_undone(view, editor)
         return
     if control.run is None:
         live.show_result(dispatch.apply_setting(view, control, value))
@@ -116,7 +116,7 @@ def _type(live: LiveView, content: Content) -> None:
     journal = get_journal(view.cluster)
     missed_downloads = _count_missed_downloads(journal)
     kind, text = str(content.get("kind")), None if text is None else str(text)
-    story_start = find_latest_start(view.cluster)
+    story_start, editor = find_latest_start(view.cluster), edited_texts.find_kubectl_editor(view)
     with _clearing_selection(view):
         has_note = dispatch.type_input(
             view,
@@ -125,6 +125,9 @@ def _type(live: LiveView, content: Content) -> None:
             in_notebook=live.in_notebook,
             has_player=content.get("has_player", True),
         )
+    if editor and text and kind == "close_editor" and not journal.was_look:
+        edited_texts.note_applied(view, edited_texts.EditedText(editor, text))
+    live.reply |= edited_texts.take_undone(view, edited_texts.find_kubectl_editor(view))
     # A command that never reaches the cluster leaves the open output in place.
     has_effect = len(view.cluster.trace) != journal.input_start.events
     live.show_result(view)

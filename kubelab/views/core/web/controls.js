@@ -115,7 +115,7 @@ export function createControls({ root, parts, send, toggle, sizing }, svg, conne
     const build = ({ index }, label, title) =>
       offer(`return-${index}`, label, () => send({ command: "return", index }), title);
     if (left.length > 1) {
-      const fields = left.map((one) => build(one, `After ${one.last}`));
+      const fields = left.map((one) => build(one, `${one.index + 1}. ${one.last}`));
       return [{ type: "menu", name: "return", label: "Return to a fork", fields }];
     }
     const article = forks.length > left.length ? "other " : "";
@@ -207,7 +207,6 @@ export function createControls({ root, parts, send, toggle, sizing }, svg, conne
     panel.open({ ...file, isObject: Boolean(item), onCancel }, { [spec.text ?? "Apply"]: submit });
     // The preview may have been opened in another browser.
     if (previewed && !panel.editor.isChanged) panel.editor.setText(previewed);
-    if (spec.undone !== undefined) panel.editor.restore({ text: spec.undone });
     panel.editor.goTo(line);
   }
   function showCell(code) {
@@ -249,6 +248,7 @@ export function createControls({ root, parts, send, toggle, sizing }, svg, conne
         onChange: (values) => host.change(message.form, values),
         onCancel: closeForm,
       });
+    if (message.undone) panel.editor.takeBack(message.undone);
     if (message.used && message.used === form.box.dataset.form) form.close();
     // An action from a menu or a form begins a story, so the next key is for Step.
     if (message.shows_output === false && isOnObject) focusStep(root);

@@ -240,8 +240,7 @@ export function controls(send, toggle, playback) {
     const shown = head.preview ? "Preview" : "";
     const name = copy ? `${shown ? "Preview in" : "In"} a ${copy}` : shown;
     if (copyName.textContent !== name) copyName.textContent = name;
-    const close = head.experiment ? "Leave the question" : "Close this view";
-    const left = head.preview ? "Leave the preview" : isFork ? "Leave the fork" : close;
+    const left = head.leaves === "view" ? "Close this view" : `Leave the ${head.leaves ?? "fork"}`;
     stop.hidden = !head.is_waiting;
     Object.assign(leave, {
       hidden: !head.can_leave || !stop.hidden,
@@ -260,7 +259,7 @@ export function controls(send, toggle, playback) {
     again.hidden = !canReplay || isAsking || isCrowded || hasApply;
     if (!again.hidden) now.textContent = "Go to now";
     // Beside another button, the name above says what there is to leave.
-    if (!now.hidden || hasApply || (!again.hidden && (!isFork || head.preview)))
+    if (!now.hidden || hasApply || (!again.hidden && head.leaves !== "fork"))
       leave.textContent = left.split(" ")[0];
     note.textContent = head.can_leave || isAsking ? "" : steps;
     output.hidden = !head.console;

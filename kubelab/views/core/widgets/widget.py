@@ -328,6 +328,7 @@ class LiveView:
     def _describe_copies(self) -> dict[str, object]:
         return {
             "can_leave": self.can_leave,
+            "leaves": forks.name_departure(self),
             "copy": forks.name_copy(self),
             "forks": forks.describe_kept(self),
         }

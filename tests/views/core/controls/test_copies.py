@@ -182,13 +182,14 @@ def test_apply_works_from_an_earlier_step(c, page, name, where):
 
 
 def open_editor(page, name):
-    return page.ask("control", name=name, phase="open")["form"]
+    return page.ask("control", name=name, phase="open")
 
 
 @pytest.mark.slow
 def test_undo_gives_an_objects_text_back_to_its_editor(page):
     page.select("Deployment", "default/web")
-    text = open_editor(page, "selected-yaml")["fields"][0]["value"].replace("nginx", "httpd")
+    text = open_editor(page, "selected-yaml")["form"]["fields"][0]["value"]
+    text = text.replace("nginx", "httpd")
     assert page.use("selected-yaml", {"text": text}) == ""
     for command in ("undo", "redo"):
         page.ask(command)
@@ -197,8 +198,29 @@ def test_undo_gives_an_objects_text_back_to_its_editor(page):
     page.select("Service", "default/web")
     assert "undone" not in open_editor(page, "selected-yaml")
     page.select("Deployment", "default/web")
-    assert open_editor(page, "selected-yaml")["undone"] == text
+    assert open_editor(page, "selected-yaml")["undone"] == {"text": text, "is_current": True}
     assert "undone" not in open_editor(page, "selected-yaml")
+
+
+@pytest.mark.slow
+def test_an_undone_text_is_only_offered_after_another_change(page):
+    enter(page, "kubectl edit deployment web")
+    text = page.head["console"]["editor"][1].replace("image: nginx", "image: httpd")
+    page.ask("type", kind="close_editor", text=text)
+    page.ask("undo")
+    enter(page, "kubectl scale deployment web --replicas=2")
+    undone = enter(page, "kubectl edit deployment web")["undone"]
+    assert undone == {"text": text, "is_current": False}
+
+
+@pytest.mark.slow
+def test_leave_names_the_fork_under_a_preview_that_is_part_of_its_tab(page):
+    page.ask("fork")
+    enter(page, "kubectl scale deployment web --replicas=2")
+    page.select("tab", "scheduler")
+    page.finish()
+    assert page.use("cpu", "500") == ""
+    assert (page.head["preview"], page.head["leaves"]) == (True, "fork")
 
 
 @pytest.mark.slow
@@ -216,4 +238,4 @@ def test_a_preview_leads_with_a_failure_although_its_lookup_succeeds(c, page):
     assert promised["what"] == f"Preview: {page.head['sentence']['what']}"
     page.ask("undo")
     page.select("tab", "dns")
-    assert open_editor(page, "edit-corefile")["undone"] == text
+    assert open_editor(page, "edit-corefile")["undone"]["text"] == text

@@ -329,9 +329,10 @@ class SchedulerClient(PublicApi):
             namespace: The namespace, if the name does not include one. The default is `default`.
 
         Returns:
-            Up to three remedies, cheapest first, except that the correction of a likely slip
-            comes before all others. Each was verified on a fork, and you can apply it by calling it
-            with a cluster. The list is empty if the pod already has a node or if nothing helps.
+            Up to three remedies. The value from before your change or the correction of a likely
+            slip comes first, and then the cheapest. Each was verified on a fork, and you can apply
+            it by calling it with a cluster. The list is empty if the pod already has a node or if
+            nothing helps.
 
         Raises:
             ApiError: The pod does not exist.
@@ -340,7 +341,9 @@ class SchedulerClient(PublicApi):
             >>> c.scheduler.remedies("pod/client")
             []
         """
-        from kubelab.tools.oncall.remedies import MAX_REMEDIES, find_remedies, list_mends
+        from kubelab.explain.health.problems import Problems
+        from kubelab.tools.oncall.likely_remedies import LikelyRemedies
+        from kubelab.tools.oncall.remedies import MAX_REMEDIES, find_remedies
 
         namespace, _, name = self._get_pod_key(pod, namespace).partition("/")
         twin = self._cluster.fork()
@@ -351,7 +354,7 @@ class SchedulerClient(PublicApi):
         twin.run_until(scheduler._is_running, START_SECONDS)
         # The dry runs advance a cluster, which must not be the one whose scheduler is in use.
         server = twin.fork()
-        mends = list_mends(server, pod_object)
+        mends = LikelyRemedies(Problems(server)).list_for_pending(pod_object)
         with server.history.batch_run():
             remedies = find_remedies(server, scheduler.component(), pod_object)
         return RecordList([*mends, *remedies][:MAX_REMEDIES], "No remedy was found.")

@@ -7,8 +7,10 @@ from collections.abc import Sequence
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.amounts import format_resource
 from kubelab.api.helpers.nodeaffinity import pod_matches_node
+from kubelab.api.helpers.podresources import get_pod_requests
 from kubelab.api.helpers.status_conditions import get_condition, is_ready
 from kubelab.api.objects import Obj, get, labels_of, name_of
+from kubelab.control_plane.scheduler.plugins.noderesourcesfit import is_extended
 from kubelab.explain.health.inference import Stored
 from kubelab.explain.health.problems import Problem, Problems
 from kubelab.sim.interface.plurals import join_names
@@ -79,3 +81,12 @@ def describe_idle_node(stored: Stored, pods: Sequence[Obj]) -> str:
         if not get(node, "spec", "taints") and since >= placed:
             return f"a pod never moves, but the replacement for a deleted pod can go to {name}"
     return ""
+
+
+def describe_absent_devices(pod: Obj, nodes: Sequence[Obj]) -> str:
+    """Say in a sentence which extended resources a pod requests that no node has at all."""
+    offered = {name for one in nodes for name in get(one, "status", "allocatable", default=())}
+    absent = [name for name in get_pod_requests(pod) if is_extended(name) and name not in offered]
+    if not absent:
+        return ""
+    return f"No node offers {join_names(absent)}. A node with that device and its plugin would."

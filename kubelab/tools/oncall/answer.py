@@ -54,10 +54,11 @@ class Answer(NamedTuple):
                 f"  {remedy.words:<{width}}  {_format_node_count(remedy)}".rstrip()
                 for remedy in self.remedies
             ]
-        lines += [*self.advice, *self.notes]
         # A headline that only introduces its parts claims nothing of its own.
         if self.state != NO_ANSWER and (self.reasons or not self.parts):
             lines.append(f"Confidence: {CONFIDENCE.get(self.sure, self.sure)}.")
+        # The confidence does not cover advice, which was not tried, or what was not checked.
+        lines += [*self.advice, *self.notes]
         return "\n\n".join([escape_controls("\n".join(lines)), *(one.text() for one in self.parts)])
 
     def __repr__(self) -> str:

@@ -17,8 +17,9 @@ from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 from kubelab.tools.oncall import coverage
 from kubelab.tools.oncall.answer import CERTAIN, LIKELY, NO_ANSWER, UNKNOWN, Answer
-from kubelab.tools.oncall.broken_links import add_broken_link
+from kubelab.tools.oncall.broken_links import add_likely_remedies
 from kubelab.tools.oncall.evidence import list_evidence
+from kubelab.tools.oncall.likely_remedies import LikelyRemedies
 
 # How long the scheduler of a new copy may take to sync its caches.
 START_SECONDS = 5
@@ -65,6 +66,7 @@ class Case:
     def __init__(self, cluster: ClusterLike, diagnose: Callable[[Case, Obj], Answer]) -> None:
         self.cluster, self.problems = cluster, Problems(cluster, reveals=True)
         self.stored, self.facts = self.problems.stored, coverage.get_import_facts(cluster)
+        self.likely_remedies = LikelyRemedies(self.problems)
         self._diagnose = diagnose
         self._seen: set[Subject] = set()
 
@@ -90,7 +92,7 @@ class Case:
             if get_subject(obj) not in self._seen:
                 self._seen.add(get_subject(obj))
                 answer = self._add_root_cause(obj, self._examine(obj))
-                answers.append(add_broken_link(self.problems, obj, answer))
+                answers.append(add_likely_remedies(self.likely_remedies, obj, answer))
         return tuple(answers)
 
     def _examine(self, obj: Obj) -> Answer:

@@ -99,8 +99,8 @@ def simulate_requests(cluster: ClusterLike, factors: Mapping[str, float]) -> Dry
         lines.append(
             f"{format_count(len(over), 'node')} would be overcommitted: {join_names(over)}."
         )
-    lines.append("Not checked: whether applications would slow down or run out of memory.")
     lines.append("Confidence: certain.")
+    lines.append("Not checked: whether applications would slow down or run out of memory.")
     return DryRunResult(tuple(lines), {"started": started, "waiting": len(waiting), "over": over})
 
 

@@ -5,9 +5,12 @@ Pods with the same problem are reported once, using one of them as an example.
 
 from __future__ import annotations
 
+from functools import partial
+
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.podstatus import PodSummary, is_true
 from kubelab.api.objects import Obj, freeze, get, name_of, namespace_of
+from kubelab.explain.checkup.trials import Verdict, try_change
 from kubelab.explain.health import inference
 from kubelab.explain.health.clues import list_clues, list_outdated
 from kubelab.explain.health.doubts import iter_workload_doubts
@@ -20,7 +23,7 @@ from kubelab.tools.oncall.case import Case, format_about, format_name
 from kubelab.tools.oncall.rejected import diagnose_rejection
 from kubelab.tools.oncall.remedies import Remedy
 from kubelab.tools.oncall.running import check_ready_pods
-from kubelab.tools.oncall.steps import PatchStep
+from kubelab.tools.oncall.steps import PatchStep, carry_out
 from kubelab.tools.oncall.templates import get_desired_pod_count, get_owner_uid, list_workload_pods
 
 KINDS = ("Deployment", "ReplicaSet", "StatefulSet", "DaemonSet", "ReplicationController", "Job")
@@ -126,19 +129,24 @@ def _try_removing_an_old_pod(case: Case, owner: Obj, answer: Answer) -> Answer:
     """Test on a copy whether a Deployment's old pods are what keeps its new ones out."""
     if get(owner, "spec", "strategy", "type") != "RollingUpdate" or case.problems.find_outage():
         return answer
-    twin, space, name = case.cluster.fork(), namespace_of(owner), name_of(owner)
+    space, name = namespace_of(owner), name_of(owner)
     patch = freeze({"spec": {"strategy": {"rollingUpdate": {"maxUnavailable": 1}}}})
-    step, nodes = PatchStep("Deployment", space, name, patch), len(twin.moment().list("Node"))
+    step, nodes = PatchStep("Deployment", space, name, patch), len(case.stored.list_kind("Node"))
 
     def is_complete(c: ClusterLike) -> bool:
         status = c.moment().get("Deployment", name, space)["status"]
         counts = {status.get(key) for key in ("replicas", "updatedReplicas", "availableReplicas")}
         return counts == {owner["spec"]["replicas"]}
 
-    if step.carry_out(twin).status >= 400 or not twin.run_until(is_complete, ROLLOUT_SECONDS):
+    def rolls_out(fork: ClusterLike) -> bool:
+        # With a new node, an autoscaler has made the room.
+        return (
+            fork.run_until(is_complete, ROLLOUT_SECONDS)
+            and len(fork.moment().list("Node")) == nodes
+        )
+
+    if try_change(case.cluster, partial(carry_out, [step]), rolls_out).verdict is not Verdict.FIX:
         return answer
-    if len(twin.moment().list("Node")) != nodes:
-        return answer  # An autoscaler has made room.
     reason = "its own old pods are in the way of the new ones, and are kept until those are ready"
     words = "set maxUnavailable to 1, so that an old pod goes first (as with strategy Recreate)"
     remedy = Remedy(words, f"deployment/{name}", patch, step.command, (), 1, (step,))

@@ -16,18 +16,22 @@ from typing import NamedTuple
 
 from kubelab.api import quantity
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import Obj, freeze, name_of, namespace_of
+from kubelab.api.objects import Obj, freeze, get, name_of, namespace_of
 from kubelab.api.rest import build_url, resolve_kind
 from kubelab.control_plane.scheduler.whatif.max_request import (
     RequestedResource,
     get_requested_amounts,
 )
 from kubelab.control_plane.scheduler.whatif.trial import Spec
+from kubelab.control_plane.scheduler.whatif.units import generate_unit_changes
+from kubelab.explain.checkup.record import find_app
+from kubelab.explain.checkup.trials import Verdict, read_stored, try_change
+from kubelab.explain.health.inference import get_subject
 from kubelab.explain.records.origins import explain_refusal
 from kubelab.explain.records.passages import read_latest_run
 from kubelab.tools.imported.rejections import build_original_error
 from kubelab.tools.oncall.remedies import Remedy, build_patch, get_target_and_patch
-from kubelab.tools.oncall.steps import DRY, CreateStep, PatchStep, Step
+from kubelab.tools.oncall.steps import DRY, CreateStep, PatchStep, Step, carry_out
 from kubelab.tools.oncall.templates import get_desired_pod_count, next_pod
 
 QUOTA = re.compile(r"exceeded quota: (\S+), requested: (.*), used: (.*), limited: ")
@@ -92,15 +96,18 @@ def _extract_reason(message: str) -> str:
 
 def _is_fixed_by(cluster: ClusterLike, owner: Obj, steps: list[Step]) -> bool:
     """Check whether the steps let the owner create all of its pods, or at least the next one."""
-    twin = cluster.fork()
-    if any(step.carry_out(twin).status >= 400 for step in steps):
-        return False
-    if any(isinstance(step, PatchStep) and step.kind == owner["kind"] for step in steps):
-        return _creates_all_pods(twin, owner)
-    # The controller may back off for 15 minutes, so test with a dry run instead.
-    twin.run(COUNTED_SECONDS)
-    # If it has retried meanwhile, its pods have used up a raised quota.
-    return not _dry_run_pod(twin, owner, ()) or _creates_all_pods(twin, owner)
+    changes_owner = any(isinstance(one, PatchStep) and one.kind == owner["kind"] for one in steps)
+
+    def is_admitted(fork: ClusterLike) -> bool:
+        if changes_owner:
+            return _creates_all_pods(fork, owner)
+        # The controller may back off for 15 minutes, so test with a dry run instead.
+        fork.run(COUNTED_SECONDS)
+        # If it has retried meanwhile, its pods have used up a raised quota.
+        return not _dry_run_pod(fork, owner, ()) or _creates_all_pods(fork, owner)
+
+    change, app = partial(carry_out, steps), find_app(read_stored(cluster), get_subject(owner))
+    return try_change(cluster, change, is_admitted, spared=[app]).verdict is Verdict.FIX
 
 
 def _creates_all_pods(cluster: ClusterLike, owner: Obj) -> bool:
@@ -137,12 +144,19 @@ def _iter_candidate_fixes(
 ) -> Iterator[Try]:
     """Yield the description, cost and steps of each candidate fix."""
     space = namespace_of(owner)
-    for amount in get_requested_amounts(owner["spec"]["template"]["spec"]):
+    spec = owner["spec"]["template"]["spec"]
+    for change in generate_unit_changes(spec, cluster.moment().list("Node")):
+        assert change.pod is not None
+        yield change.words, change.cost, _build_patch_steps(owner, change.pod)
+    for requested in get_requested_amounts(spec):
+        amount = _include_limits(requested, spec)
         most = _find_largest_cap(cluster, owner, amount)
         if 0 < most < amount.most:
             edit = partial(cap_resources, amount, most)
             now, then = amount.format_quantity(most), amount.format_quantity(amount.most)
             words = f"lower each container's {amount.resource} from {then} to {now}"
+            if most >= requested.most:
+                words = f"lower the {amount.resource} limit from {then} to at most {now}"
             yield words, 1 + 2 * (1 - most / amount.most), _build_patch_steps(owner, edit)
     quota = QUOTA.search(message)
     if quota is not None:
@@ -171,6 +185,14 @@ def _iter_candidate_fixes(
         metadata = {"name": account[1], "namespace": space}
         obj = freeze({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata})
         yield f"create the ServiceAccount {account[1]}", 1, [CreateStep(obj)]
+
+
+def _include_limits(amount: RequestedResource, spec: Spec) -> RequestedResource:
+    """Start from the largest limit, because a quota or a LimitRange may refuse only that."""
+    containers = (one for field in amount.fields for one in spec.get(field) or ())
+    limits = (get(one, "resources", "limits", amount.resource, default=0) for one in containers)
+    largest = max(map(quantity.milli_value, limits))
+    return amount._replace(most=max(amount.most, -(-largest // amount.unit)))
 
 
 def _build_patch_steps(owner: Obj, edit: Callable[[Spec], object]) -> list[Step]:

@@ -13,7 +13,7 @@ from functools import partial
 from itertools import islice
 from typing import Any, NamedTuple
 
-from kubelab.api.clusterlike import ClusterLike, SnapshotLike
+from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import (
     EMPTY,
     Obj,
@@ -23,11 +23,9 @@ from kubelab.api.objects import (
     name_of,
     namespace_of,
     thaw,
-    uid_of,
     with_,
 )
-from kubelab.api.patching.patch import apply_json_patch
-from kubelab.api.patching.strategic import create_three_way_merge_patch, create_three_way_patch
+from kubelab.api.patching.strategic import create_three_way_patch
 from kubelab.api.rest import build_url, resolve_kind
 from kubelab.control_plane.controllers.deployment.rolling import is_rolling, resolve_fenceposts
 from kubelab.control_plane.scheduler.whatif.changes import (
@@ -44,12 +42,6 @@ from kubelab.control_plane.scheduler.whatif.node_states import find_node_state
 from kubelab.control_plane.scheduler.whatif.trial import Change, Trial
 from kubelab.control_plane.scheduler.whatif.workload import WorkloadTrial
 from kubelab.explain.health import inference
-from kubelab.explain.health.links.mends import Mend, find_mend
-from kubelab.explain.health.links.walk import find_miss
-from kubelab.explain.health.problems import Problems
-from kubelab.explain.readers.milestones import get_workload
-from kubelab.explain.records.holds import find_subject
-from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.sim.interface.results import display_briefly
 from kubelab.tools.oncall.coverage import explain_why_unschedulable_is_unknown, get_import_facts
 from kubelab.tools.oncall.steps import (
@@ -62,6 +54,7 @@ from kubelab.tools.oncall.steps import (
     RecreateStep,
     RepairStep,
     Step,
+    carry_out,
     strip_server_fields,
 )
 from kubelab.tools.oncall.templates import (
@@ -71,8 +64,6 @@ from kubelab.tools.oncall.templates import (
 )
 
 MAX_REMEDIES = 3
-# A mend is checked after each of these times. Together they outlast the resync of claims.
-MEND_SECONDS = (1, 4, 15, 10)
 # The number of solutions per round that are validated against the API server.
 MAX_SOLUTIONS_PER_ROUND = 12
 # The most nodes to name in a description. The command always includes all of them.
@@ -108,6 +99,8 @@ class Remedy(NamedTuple):
     is_partial: bool = False
     # Whether the pod has to preempt, so that `nodes` is only an example.
     is_preempting: bool = False
+    # Whether it corrects a likely slip, but a fork has not shown that the app then works.
+    is_guess: bool = False
 
     @property
     def recreates_pod(self) -> bool:
@@ -122,10 +115,10 @@ class Remedy(NamedTuple):
 
     def __call__(self, cluster: ClusterLike) -> None:
         """Apply the remedy to a cluster."""
-        for step in self.steps:
-            answer = step.carry_out(cluster)
-            if answer is not None and getattr(answer, "status", 200) >= 400:
-                raise ValueError(f"{self.words}: {answer.message}")
+        try:
+            carry_out(self.steps, cluster)
+        except ValueError as error:
+            raise ValueError(f"{self.words}: {error}") from None
 
     def to_dict(self) -> dict[str, Any]:
         """Return the remedy as a JSON-serializable dict."""
@@ -161,51 +154,6 @@ def find_remedies(
     ]
 
 
-def build_link_remedy(problems: Problems, mend: Mend) -> Remedy:
-    """Return the remedy that mends a broken link. That of a Secret has no `patch`."""
-    assert mend.target is not None
-    kind, key = mend.target
-    obj, patch = find_subject(problems.stored.moment, mend.target), EMPTY
-    if obj and kind != "Secret":
-        patch = create_three_way_merge_patch(
-            obj, apply_json_patch(obj, freeze(list(mend.patch))), obj
-        )
-    words = mend.text[0].lower() + mend.text[1:].removesuffix(".")
-    target, command = f"{kind.lower()}/{key.rpartition('/')[2]}", " && ".join(mend.commands)
-    return Remedy(words, target, patch, command, (), 0, tuple(map(CommandStep, mend.commands)))
-
-
-def list_mends(cluster: ClusterLike, pod: Obj) -> list[Remedy]:
-    """Return the mend of the broken link behind a Pending pod, if a fork then places the pod.
-
-    It goes before the other remedies. `cluster` must not be the one whose scheduler finds those.
-    """
-    problems = Problems(cluster)
-    mend = find_mend(problems, find_miss(problems, problems.find_for(pod)))
-    if mend is None or not mend.commands:
-        return []
-    remedy, fork = build_link_remedy(problems, mend), cluster.fork()
-    app = get_workload(pod) or name_of(pod)
-
-    def list_placed(moment: SnapshotLike) -> dict[str, str]:
-        pods = moment.list("Pod", namespace_of(pod))
-        own = (one for one in pods if (get_workload(one) or name_of(one)) == app)
-        return {uid_of(one): node for one in own if (node := get(one, "spec", "nodeName"))}
-
-    earlier = list_placed(fork.moment())
-    try:
-        remedy(fork)
-    except ValueError:
-        return []
-    for seconds in MEND_SECONDS:
-        fork.run(seconds)
-        if nodes := {
-            node for uid, node in list_placed(fork.moment()).items() if uid not in earlier
-        }:
-            return [remedy._replace(nodes=tuple(sorted(nodes, key=get_natural_sort_key)))]
-    return []
-
-
 def _create_trial(moment: Any, scheduler: Any, pod: Obj, owner: Obj | None) -> Trial:
     """Return a trial for a pod, together with the other pods that its owner wants."""
     if owner is None:
@@ -235,6 +183,9 @@ def _search(
     for solutions in generate_solution_rounds(trial, classes):
         remedies: list[Remedy] = []
         for solution in islice(solutions, MAX_SOLUTIONS_PER_ROUND):
+            if not remedies and any(one.drops_request for one in solution.changes):
+                # A pod fits anywhere without its request, but still needs what it asked for.
+                continue
             remedy = build_remedy(cluster, trial, pod, solution)
             if remedy is not None and _is_accepted(cluster, pod, trial, solution, remedy):
                 remedies.append(remedy)

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import shlex
+from collections.abc import Sequence
 from typing import Any, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
@@ -155,6 +156,14 @@ class CommandStep(NamedTuple):
 
 
 Step = CommandStep | PatchStep | RecreateStep | CreateStep | DeleteStep | RepairStep | JoinStep
+
+
+def carry_out(steps: Sequence[Step], cluster: ClusterLike) -> None:
+    """Take some steps, and raise ValueError if the API server refuses one."""
+    for step in steps:
+        answer = step.carry_out(cluster)
+        if answer is not None and getattr(answer, "status", 200) >= 400:
+            raise ValueError(answer.message)
 
 
 def strip_server_fields(obj: Obj) -> Obj:

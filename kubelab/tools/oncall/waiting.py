@@ -23,6 +23,7 @@ from kubelab.control_plane.scheduler.whatif.decide import preview_decision
 from kubelab.explain.apps.node_groups import describe_no_scale_up, find_scan
 from kubelab.explain.health.clues import list_default_requests
 from kubelab.explain.health.inference import Stored, get_message
+from kubelab.explain.health.placement import describe_absent_devices
 from kubelab.explain.readers.affinity import AffinityReader
 from kubelab.explain.readers.rejections import Record, describe_group, explain_no_preemption
 from kubelab.explain.scheduling.obstacles import read_obstacles
@@ -93,7 +94,8 @@ def diagnose_pending_pod(cluster: ClusterLike, scheduler: Any, pod: Obj, most: i
     )
     if any(remedy.is_partial for remedy in remedies):
         sure = LIKELY
-    maybe = (*_advise_on_stray_volumes(decision), *maybe)
+    absent = describe_absent_devices(pod, cluster.moment().list("Node"))
+    maybe = (*filter(None, [absent]), *_advise_on_stray_volumes(decision), *maybe)
     return Answer(about, "Unschedulable", headline, reasons, tuple(remedies), maybe, sure, notes)
 
 

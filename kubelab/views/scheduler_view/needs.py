@@ -6,6 +6,8 @@ the changes that it lists are sufficient. It lists nothing if no change is known
 
 from __future__ import annotations
 
+from functools import partial
+
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.errors import ApiError
 from kubelab.api.etcd_events import has_real_etcd
@@ -16,18 +18,22 @@ from kubelab.control_plane.scheduler.whatif.closest_miss import (
     describe_closest_miss,
     needs_larger_node,
 )
+from kubelab.explain.checkup.losses import list_drawbacks
+from kubelab.explain.checkup.trials import Goal, Trial, Verdict, read_stored, try_change
 from kubelab.explain.health.components import is_unattended
+from kubelab.explain.health.inference import get_subject
+from kubelab.explain.health.links.objects import find_author
+from kubelab.explain.health.placement import describe_absent_devices
 from kubelab.explain.past import find_object
 from kubelab.explain.scheduling.attempts import find_attempt
 from kubelab.explain.scheduling.scene import MAX_SEARCHED_NODES, is_old_revision
 from kubelab.sim.interface.plurals import get_natural_sort_key, join_names
 from kubelab.sim.kernel import Event
 from kubelab.views.core.controls.control import Refused
+from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.controls.pod_edits import find_workload
 from kubelab.views.core.controls.rehearsal import (
     MAX_REHEARSED_PODS,
-    Rehearsal,
-    rehearse,
     run_to_end,
 )
 from kubelab.views.scheduler_view.replicas import is_active
@@ -92,46 +98,72 @@ def _find_strategy_change(cluster: ClusterLike, pod: Obj) -> dict[str, str] | No
     if len(list_app_pods(cluster, pod)) > MAX_REHEARSED_PODS:
         return None
     for words, command in list_strategy_changes(cluster, pod):
-        rehearsal = _rehearse_fix(cluster, command)
-        pods = _list_active_pods(rehearsal.fork, pod) if rehearsal else []
-        is_rolled_out = pods and not any(is_old_revision(one, pod) for one in pods)
-        if rehearsal and is_rolled_out and _have_nodes(pods):
+        trial = _try_fix(cluster, pod, command, partial(_is_rolled_out, pod))
+        if trial.verdict is Verdict.FIX:
             advice = f"Usual fix: {words}, so that old pods stop first."
-            return {"text": " ".join([advice, *rehearsal.list_losses()[:1]]), "command": command}
+            return {
+                "text": " ".join([advice, *_list_drawbacks(cluster, trial)[:1]]),
+                "command": command,
+            }
     return None
 
 
 def _find_remedy(cluster: ClusterLike, pod: Obj) -> dict[str, str] | None:
-    """Return the cheapest remedy after which the app's pods get nodes, and what it would undo."""
+    """Return the first remedy after which the app's pods get nodes, and what it would undo."""
     is_small = len(list_app_pods(cluster, pod)) <= MAX_REHEARSED_PODS
     for remedy in cluster.scheduler.remedies(key_of(pod)):
-        losses: list[str] = []
+        if remedy.is_guess:
+            return {"text": f"Did you mean to {remedy.words}?", "command": remedy.command}
+        drawbacks: list[str] = []
         # No command adds or repairs a machine, so such a remedy has no button.
         if is_small and remedy.command:
-            rehearsal = _rehearse_fix(cluster, remedy.command)
-            if rehearsal is None:
-                continue
-            if not (remedy.is_partial or _have_nodes(_list_active_pods(rehearsal.fork, pod))):
+            goal = partial(_is_placed, pod, is_partial=remedy.is_partial)
+            trial = _try_fix(cluster, pod, remedy.command, goal, may_preempt=remedy.is_preempting)
+            if trial.verdict is not Verdict.FIX:
                 continue
             # The words of a remedy that preempts already name what is lost.
-            losses = [] if remedy.is_preempting else rehearsal.list_losses()
+            drawbacks = [] if remedy.is_preempting else _list_drawbacks(cluster, trial)
         who = "The recreated pod" if remedy.recreates_pod else "The pod"
         result = f"{who} then fits." if remedy.recreates_pod else ""
-        if losses:
-            result = losses[0]
+        if drawbacks:
+            result = drawbacks[0]
         elif remedy.nodes and not remedy.is_preempting:
             nodes = f"on {join_names(list(remedy.nodes))}"
             result = f"{who} then fits {'there' if remedy.has_choice_of_nodes else nodes}."
-        text = f"Smallest change: {remedy.words}. {result}".strip()
-        return {"text": text, "command": remedy.command}
-    return None
+        # Only what the user has probably meant costs less than an edit of one line.
+        title = "Likely fix" if remedy.cost < 1 else "Smallest change"
+        return {"text": f"{title}: {remedy.words}. {result}".strip(), "command": remedy.command}
+    absent = describe_absent_devices(pod, cluster.moment().list("Node"))
+    return {"text": absent, "command": ""} if absent else None
 
 
-def _rehearse_fix(cluster: ClusterLike, command: str) -> Rehearsal | None:
-    try:
-        return rehearse(cluster, list_fix_commands(command))
-    except Refused:
-        return None
+def _try_fix(
+    cluster: ClusterLike, pod: Obj, command: str, goal: Goal, *, may_preempt: bool = False
+) -> Trial:
+    """Try a change as its button would make it, followed by End."""
+
+    def press(fork: ClusterLike) -> None:
+        try:
+            get_journal(fork).run(list_fix_commands(command))
+        except Refused as error:
+            raise ValueError(error) from error
+        run_to_end(fork)
+
+    app = get_subject(find_author(read_stored(cluster), pod))
+    return try_change(cluster, press, goal, spared=[app], may_preempt=may_preempt)
+
+
+def _list_drawbacks(cluster: ClusterLike, trial: Trial) -> list[str]:
+    return list_drawbacks(read_stored(cluster), read_stored(trial.fork))
+
+
+def _is_placed(pod: Obj, fork: ClusterLike, *, is_partial: bool) -> bool:
+    return is_partial or _have_nodes(_list_active_pods(fork, pod))
+
+
+def _is_rolled_out(pod: Obj, fork: ClusterLike) -> bool:
+    pods = _list_active_pods(fork, pod)
+    return bool(pods) and _have_nodes(pods) and not any(is_old_revision(one, pod) for one in pods)
 
 
 def _list_active_pods(cluster: ClusterLike, pod: Obj) -> list[Obj]:

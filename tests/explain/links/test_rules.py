@@ -9,11 +9,11 @@ from kubelab.addons.ingress import nginx
 from kubelab.api.helpers.links.labels import compare_tolerations
 from kubelab.api.helpers.links.nearness import is_near
 from kubelab.api.helpers.links.record import End, Grade, Link, Miss
-from kubelab.api.helpers.links.table import read_end
+from kubelab.api.helpers.links.table import list_references, read_end
 from kubelab.api.helpers.links.values import compare_volumes
 from kubelab.api.helpers.tolerations import parse_taints
 from kubelab.api.objects import freeze
-from kubelab.explain.health.links.mends import find_mend
+from kubelab.explain.health.links.mends import list_mends
 from kubelab.explain.health.problems import Problems
 from kubelab.explain.story import get_story
 from kubelab.views.dashboard_view.attention import list_problems
@@ -218,4 +218,13 @@ def test_a_statefulset_is_not_recreated_if_its_claims_would_go_with_it(policy):
     owner = freeze({"kind": "StatefulSet", "metadata": {"name": "db"}, "spec": spec})
     wanted = read_end(owner, ("spec", "serviceName")).with_patch_to("db")
     miss = Miss(Link.SUBDOMAIN, wanted, End("the Service", ("name",), "db"), Grade.LIKELY)
-    assert bool(find_mend(Problems(fork_settled(nodes=1)), miss)) is (policy == "Retain")
+    assert bool(list_mends(Problems(fork_settled(nodes=1)), miss)) is (policy == "Retain")
+
+
+@pytest.mark.parametrize(("field", "kind"), [("configMap", "ConfigMap"), ("secret", "Secret")])
+def test_a_projected_volume_names_its_sources_and_their_keys(field, kind):
+    source = {field: {"name": "a", "items": [{"key": "b", "path": "c"}]}}
+    volume = {"projected": {"sources": [source]}}
+    pod = freeze({"kind": "Pod", "metadata": {"namespace": "shop"}, "spec": {"volumes": [volume]}})
+    (reference,) = list_references(pod)
+    assert (reference.kind, reference.key, reference.keys[0].value) == (kind, "shop/a", "b")

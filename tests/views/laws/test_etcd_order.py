@@ -274,3 +274,16 @@ def test_an_apply_without_a_change_draws_the_write_that_has_set_the_kept_field()
     columns = view.frame["history"]["columns"]
     assert [one["writer"] for one in columns] == ["You", "You"]
     assert columns[-1]["name"] == revision
+
+
+def test_a_write_stands_right_of_its_cause_even_if_one_writer_has_made_both():
+    cluster = fork_settled(nodes=1)
+    cluster.kubectl("create deployment web --image=nginx")
+    cluster.settle()
+    views.etcd(cluster).note_display()
+    cluster.kubectl("delete deployment web")
+    cluster.settle()
+    history = views.etcd(cluster).frame["history"]
+    # The garbage collector deletes both the ReplicaSet and its pod.
+    assert [one["column"] for one in history["cells"]] == [0, 1, 2, 3]
+    assert history["arrows"] == [[0, 1], [1, 2], [2, 3]]

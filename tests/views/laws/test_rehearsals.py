@@ -161,11 +161,11 @@ CASES = [
 def test_a_remedy(case, seed, monkeypatch):
     cluster, chance, forks = boot().fork(), Random(f"{case} {seed}"), {}
 
-    def rehearse(source, commands, original=needs.rehearse):
-        forks[commands[0]] = original(source, commands)
-        return forks[commands[0]]
+    def try_fix(source, pod, command, goal, original=needs._try_fix, **options):
+        forks[command] = original(source, pod, command, goal, **options)
+        return forks[command]
 
-    monkeypatch.setattr(needs, "rehearse", rehearse)
+    monkeypatch.setattr(needs, "_try_fix", try_fix)
     if seed:
         cluster.apply(cast.deployment("other", seed, resources={"requests": {"cpu": "200m"}}))
         cluster.settle()

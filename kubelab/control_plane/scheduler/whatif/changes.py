@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 from functools import partial
 from typing import Any
 
-from kubelab.api.helpers.nodeaffinity import PREFERRED, REQUIRED
+from kubelab.api.helpers.nodeaffinity import PREFERRED, REQUIRED, pod_matches_node
 from kubelab.api.helpers.tolerations import NO_EXECUTE, NO_SCHEDULE, Taint, find_untolerated_taint
 from kubelab.api.objects import Obj, controller_of, get, labels_of, name_of, with_
 from kubelab.control_plane.scheduler.backend.cache import NodeInfo
@@ -94,14 +94,14 @@ def generate_node_changes(trial: Trial) -> Iterator[Change]:
         yield Change(repair, REPAIR, on=tuple(names), node=recover_node)
     required = _get_required_labels(trial.pod["spec"])
     if required and not any(key.startswith(RESERVED_LABEL_PREFIXES) for key in required):
-        lacking = [node.name for node in nodes if not _has_labels(node, required)]
+        lacking = [node for node in nodes if not _has_labels(node, required)]
         labels = " ".join(
             f"{key}={value}" if value else f"{key}=" for key, value in required.items()
         )
-        if lacking:
+        if free := [node.name for node in lacking if not _takes_label(node, required)]:
             cost = RELABEL if len(lacking) < len(nodes) else LABEL
             label = partial(get_label_node, required)
-            yield Change(f"label {{}} with {labels}", cost, on=tuple(lacking), node=label)
+            yield Change(f"label {{}} with {labels}", cost, on=tuple(free), node=label)
     shapes = _get_distinct_node_types(nodes)
     if shapes:
         yield Change("add a node like {}", ADD_NODE_COST, new=tuple(map(clone_node, shapes)))
@@ -257,6 +257,16 @@ def _get_required_labels(spec: Obj) -> dict[str, str]:
 
 def _has_labels(node: NodeInfo, required: dict[str, str]) -> bool:
     return all(key in node.labels and node.labels[key] == required[key] for key in required)
+
+
+def _takes_label(node: NodeInfo, required: dict[str, str]) -> bool:
+    """Check whether some new labels would replace one for which a pod is on the node."""
+    labels = {**node.labels, **required}
+    return any(
+        pod_matches_node(pod.obj["spec"], node.labels, node.name)
+        and not pod_matches_node(pod.obj["spec"], labels, node.name)
+        for pod in node.pods
+    )
 
 
 def _get_distinct_node_types(nodes: list[NodeInfo]) -> list[NodeInfo]:

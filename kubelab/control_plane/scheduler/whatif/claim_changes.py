@@ -11,7 +11,13 @@ from collections.abc import Iterator
 from functools import partial
 from typing import Any
 
-from kubelab.api.helpers.volumes import CLASS, get_storage_class_name
+from kubelab.api.helpers.volumes import (
+    CLASS,
+    Mismatch,
+    get_storage_class_name,
+    get_storage_phase,
+    iter_mismatches,
+)
 from kubelab.api.objects import Obj, annotations_of, freeze, get, name_of
 from kubelab.control_plane.scheduler.framework.interface import Lister
 from kubelab.control_plane.scheduler.framework.pod_info import parse_pod
@@ -50,6 +56,10 @@ def claim_changes(trial: Trial) -> Iterator[Change]:
         elif not is_bound(claim) and not get(claim, "spec", "volumeName"):
             volume = (_build_volume(claim),)
             description = f"create {_name_volume(volume[0])} for the claim {ref.name}"
+            if released := _list_released(lister, claim):
+                description = (
+                    f"leave the data in the Released volume {released[0]}, and {description}"
+                )
             yield Change(description, PROVIDE, without, objects=volume)
         else:
             # A claim that names its volume can never be bound to another one.
@@ -59,6 +69,14 @@ def claim_changes(trial: Trial) -> Iterator[Change]:
             description += _describe_volumes(volume)
             edit = partial(_replace_claim, ref.name)
             yield Change(description, REPLACE, without, objects=(new, *volume), written=edit)
+
+
+def _list_released(lister: Lister, claim: Obj) -> list[str]:
+    """Return the volumes that would fit a claim, if they did not refer to a deleted one."""
+    volumes = (one for one in lister.list(PV) if get_storage_phase(one) == "Released")
+    return [
+        name_of(one) for one in volumes if [*iter_mismatches(one, claim)] == [Mismatch.CLAIM_REF]
+    ]
 
 
 def _name_volume(volume: Obj) -> str:

@@ -17,7 +17,7 @@ from kubelab.control_plane.scheduler.plugins.noderesourcesfit import is_extended
 from kubelab.control_plane.scheduler.whatif.trial import Change, Spec, Trial
 
 MEBI = 1 << 20
-LOWER, SHARE, NOTHING = 1.0, 2.0, 1.5
+LOWER, SHARE, NOTHING = 1.0, 2.0, 4.0
 HUGE = "hugepages-"
 
 
@@ -57,7 +57,8 @@ class RequestedResource(NamedTuple):
         """Return the change that caps the request at this many steps."""
         share = 1 - units / self.most
         cost = LOWER + SHARE * share + NOTHING * (units == 0)
-        return Change(self.describe(units, spec), cost, partial(self.cap_requests, units))
+        edit = partial(self.cap_requests, units)
+        return Change(self.describe(units, spec), cost, edit, drops_request=units == 0)
 
     def describe(self, units: int, spec: Any) -> str:
         """Describe the lowered request."""

@@ -30,6 +30,7 @@ from kubelab.control_plane.scheduler.whatif.max_request import (
     get_requested_amounts,
 )
 from kubelab.control_plane.scheduler.whatif.trial import Change, Trial
+from kubelab.control_plane.scheduler.whatif.units import generate_unit_changes
 
 # The extra cost of each additional change.
 EXTRA_CHANGE_COST = 1.0
@@ -66,6 +67,7 @@ Option = Change | RequestedResource
 def generate_solution_rounds(trial: Trial, classes: list[Obj]) -> Iterator[Iterator[Solution]]:
     """Generate the rounds of solutions, each cheapest first: singles, pairs, then larger sets."""
     singles: list[Option] = [
+        *generate_unit_changes(trial.pod["spec"], [one.obj for one in trial.cache.list_nodes()]),
         *generate_pod_changes(trial, classes),
         *get_requested_amounts(trial.pod["spec"]),
     ]

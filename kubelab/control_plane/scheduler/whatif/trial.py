@@ -57,6 +57,8 @@ class Change(NamedTuple):
     written: Callable[[Spec], object] | None = None
     # True if all the named nodes must change, or False if any one of them can be chosen.
     chosen: bool = False
+    # Whether the pod no longer requests a resource at all.
+    drops_request: bool = False
 
     @property
     def names(self) -> tuple[str, ...]:

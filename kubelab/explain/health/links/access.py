@@ -186,16 +186,26 @@ def _is_real(stored: Stored, rule: Obj, field: str, value: str, ask: AccessAttri
         return any(_find_kind(stored, one, value) for one in (ask.resource, *resources))
     if field == "resources":
         resource, _, subresource = value.partition("/")
-        kinds = (_find_kind(stored, resource, group) for group in (ask.group, *rule["apiGroups"]))
-        return any(kind and subresource in ("", *kind.subresources) for kind in kinds)
+        listed = ask._replace(verb="get", resource=resource, subresource=subresource, name="")
+        return any(is_possible(stored, listed._replace(group=one)) for one in rule["apiGroups"])
     kind = _find_kind(stored, ask.resource, ask.group)
-    return kind is None or any(name_of(one) == value for one in list_kind(stored, kind.kind))
+    return kind is None or is_possible(stored, ask._replace(name=value))
+
+
+def is_possible(stored: Stored, ask: AccessAttributes) -> bool:
+    """Check whether a permission is one that a request could use, unlike that to `lsit pod`."""
+    if ask.path or ask.verb not in (*VERBS, "*") or ask.resource == "*":
+        return bool(ask.path) or ask.verb in (*VERBS, "*")
+    kind = _find_kind(stored, ask.resource, ask.group)
+    if kind is None or ask.subresource not in ("", *kind.subresources):
+        return False
+    return not ask.name or any(name_of(one) == ask.name for one in list_kind(stored, kind.kind))
 
 
 def _find_kind(stored: Stored, resource: str, group: str) -> Kind | None:
     """Return the kind that a group serves under exactly this plural, as RBAC compares them."""
     try:
-        kind = stored.moment.row_of(f"{resource}.{group}".removesuffix("."))
+        kind = stored.moment.row_of(resource if group in ("", "*") else f"{resource}.{group}")
     except ApiError:
         return None
-    return kind if (kind.plural, kind.group) == (resource, group) else None
+    return kind if kind.plural == resource and group in (kind.group, "*") else None

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import json
 import shlex
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from kubelab.api.helpers.links.record import End, FieldPath, Grade, Link, Miss, Patch, set_field
@@ -20,7 +20,9 @@ from kubelab.explain.health.inference import Stored, get_subject
 from kubelab.explain.health.links.wording import NOUNS, format_value, name_holder
 from kubelab.explain.health.problems import Problems
 from kubelab.explain.past import find_object
+from kubelab.explain.readers.edits import Edit, list_edits
 from kubelab.explain.records.origins import find_last_write
+from kubelab.sim.kernel import SECOND
 from kubelab.sim.records.reasons import Subject
 
 # The API server refuses a change to any path that has one of these steps.
@@ -39,6 +41,8 @@ ASSIGNED: dict[str, tuple[str, ...]] = {
     "Job": ("selector", "controller-uid", "batch.kubernetes.io/controller-uid"),
     "PriorityClass": ("globalDefault",),
 }
+# The writes of one apply follow each other at least this closely.
+SAME_COMMAND_NS = SECOND // 10
 DEFAULT_MARK = "is-default-class"
 # The labels and annotations by which a tool knows the objects that it may update or delete.
 MANAGER_MARKS = (
@@ -57,6 +61,7 @@ class Mend(NamedTuple):
         commands: The lines to type. There are none if the request itself has to change.
         target: The object that they change or copy.
         patch: The JSON patch that they apply to it.
+        is_fix: Whether a fork has shown that it removes the finding, and brings no other.
     """
 
     label: str
@@ -64,24 +69,66 @@ class Mend(NamedTuple):
     commands: tuple[str, ...] = ()
     target: Subject | None = None
     patch: Patch = ()
+    is_fix: bool = False
+
+    @property
+    def clause(self) -> str:
+        """The text as a part of another sentence."""
+        return self.text[0].lower() + self.text[1:].removesuffix(".")
 
 
-def find_mend(problems: Problems, miss: Miss | None) -> Mend | None:
-    """Return the remedy for a likely miss, in the object that the user has changed last."""
+def describe_mends(mends: Sequence[Mend]) -> str:
+    """Return one sentence for some alternatives. It is a question unless they are fixes."""
+    clauses = ", or ".join(one.clause for one in mends)
+    if all(one.is_fix for one in mends):
+        return f"{clauses[0].upper()}{clauses[1:]}." if clauses else ""
+    return f"Did you mean to {clauses}?"
+
+
+def list_mends(problems: Problems, miss: Miss | None) -> list[Mend]:
+    """Return an untried remedy for each end of a likely miss, the newer value's first."""
     if miss is None or miss.grade is not Grade.LIKELY:
-        return None
-    ends = [(miss.wanted, miss.found), (miss.found, miss.wanted)]
+        return []
+    pairs = [(miss.wanted, miss.found), (miss.found, miss.wanted)]
+    edits = list_edits(problems.cluster, until=problems.event)
+    pairs.sort(key=lambda pair: _find_origin(problems, edits, pair[0]), reverse=True)
+    mends = [
+        mend._replace(target=get_subject(end.obj), patch=end.patch)
+        for end, other in pairs
+        if end.obj and end.patch and (mend := _build_mend(problems.stored, miss, end, other))
+    ]
+    if not mends and miss.wanted.obj is None and miss.link in (Link.NAME, Link.WORKLOAD):
+        return [Mend("", f"Use the name {miss.found.value}.")]
+    return mends
 
-    def find_age(pair: tuple[End, End]) -> int:
-        obj = pair[0].obj
-        return -find_last_write(problems.cluster, get_subject(obj), problems.event) if obj else 0
 
-    for end, other in sorted(ends, key=find_age):
-        if end.obj and end.patch and (mend := _build_mend(problems.stored, miss, end, other)):
-            return mend._replace(target=get_subject(end.obj), patch=end.patch)
-    if miss.wanted.obj is None and miss.link in (Link.NAME, Link.WORKLOAD):
-        return Mend("", f"Use the name {miss.found.value}.")
-    return None
+def are_simultaneous(problems: Problems, miss: Miss) -> bool:
+    """Check whether one command has brought both values, so that neither is the newer one."""
+    edits, trace = list_edits(problems.cluster, until=problems.event), problems.cluster.trace
+    first, second = sorted(
+        max(_find_origin(problems, edits, one)) for one in (miss.wanted, miss.found)
+    )
+    if not (miss.wanted.obj and miss.found.obj) or first <= trace.begins:
+        # A reopened or imported cluster has no record of either.
+        return bool(miss.wanted.obj and miss.found.obj) and second <= trace.begins
+    return trace[second - 1].ns - trace[first - 1].ns <= SAME_COMMAND_NS
+
+
+def _find_origin(problems: Problems, edits: Sequence[Edit], end: End) -> tuple[int, int]:
+    """Return the event that gave an end its value. Failing that, return the last write to it."""
+    if end.obj is None:
+        return 0, 0
+    subject = get_subject(end.obj)
+    for edit in (one for one in reversed(edits) if one.subject == subject):
+        if edit.path == end.path[: len(edit.path)] or edit.path[: len(end.path)] == end.path:
+            return edit.event, 0
+    return 0, find_last_write(problems.cluster, subject, problems.event)
+
+
+def list_patch_commands(stored: Stored, obj: Obj, path: FieldPath, patch: Patch) -> tuple[str, ...]:
+    """Return the commands that patch a field, and that make the change reach the object's pods."""
+    command = f"kubectl patch {_format_target(obj)} {_format_patch(patch)}"
+    return command, *_iter_stuck_pods(stored, obj, path)
 
 
 def _build_mend(stored: Stored, miss: Miss, end: End, other: End) -> Mend | None:
@@ -98,11 +145,10 @@ def _build_mend(stored: Stored, miss: Miss, end: End, other: End) -> Mend | None
     label, text = _describe_change(miss, end, other)
     is_immutable = any(step in IMMUTABLE.get(kind, ()) for step in end.path)
     if not is_immutable:
-        commands = [f"kubectl patch {_format_target(obj)} {_format_patch(end.patch)}"]
-        stuck = list(_iter_stuck_pods(stored, obj, end))
+        command, *stuck = list_patch_commands(stored, obj, end.path, end.patch)
         if stuck and kind == "CronJob":
             text += f", and delete its stuck {'Jobs' if stuck[1:] else 'Job'}"
-        return Mend(label, f"{text}.", (*commands, *stuck))
+        return Mend(label, f"{text}.", (command, *stuck))
     if _holds_data(obj):
         return None
     commands = [_build_pipeline(obj, end.patch, "replace --force")]
@@ -149,10 +195,10 @@ def _holds_data(obj: Obj) -> bool:
     return obj["kind"] in (CLAIM, VOLUME) and get(obj, "status", "phase") in ("Bound", "Released")
 
 
-def _iter_stuck_pods(stored: Stored, obj: Obj, end: End) -> Iterator[str]:
+def _iter_stuck_pods(stored: Stored, obj: Obj, path: FieldPath) -> Iterator[str]:
     """Delete the pods that a changed template does not reach, because they never became Ready."""
     has_rollout = obj["kind"] in ("Deployment", "DaemonSet")
-    if obj["kind"] not in TEMPLATES or "template" not in end.path or has_rollout:
+    if obj["kind"] not in TEMPLATES or "template" not in path or has_rollout:
         return
     if obj["kind"] == "CronJob":
         # A Job keeps the old template, and would only create the same pod again.
@@ -221,3 +267,8 @@ def _format_target(obj: Obj) -> str:
 
 def _format_patch(patch: Patch) -> str:
     return f"--type=json -p {shlex.quote(json.dumps(patch, separators=(',', ':')))}"
+
+
+def find_mend(problems: Problems, miss: Miss | None) -> Mend | None:
+    """Return the remedy that an ending gives."""
+    return next((one._replace(is_fix=True) for one in list_mends(problems, miss)), None)

@@ -240,6 +240,18 @@ def _iter_claim_misses(stored: Stored, claim: Obj) -> Iterator[Miss | None]:
                 miss = find_name_miss(stored, reference)
                 # A class is there for any claim, so that it is unused says nothing.
                 yield miss if miss and miss.grade is Grade.LIKELY else None
+                yield _find_only_class(stored, reference.end)
+
+
+def _find_only_class(stored: Stored, wanted: End) -> Miss | None:
+    """Return the cluster's only class, for a claim that comes from a cluster with other classes."""
+    classes = stored.list_kind("StorageClass")
+    # With a free volume, the user is pairing claims and volumes by hand.
+    is_manual = any(not get(one, "spec", "claimRef") for one in stored.list_kind(VOLUME))
+    if len(classes) != 1 or is_manual or classes[0].get("provisioner") == NO_PROVISIONER:
+        return None
+    found = read_end(classes[0], ("metadata", "name"))
+    return Miss(Link.NAME, wanted.with_patch_to(found.value), found, Grade.LIKELY, "StorageClass")
 
 
 def _locate_claim(stored: Stored, claim: Obj) -> tuple[Obj, tuple[str | int, ...]]:

@@ -6,27 +6,19 @@ of them decides for itself how long to wait. The scheduler's sliders have a quic
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Sequence
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.helpers.status_conditions import is_ready
-from kubelab.api.objects import Obj, get, key_of, labels_of, name_of
 from kubelab.explain.captions import Caption
 from kubelab.explain.story import get_story
-from kubelab.sim.interface.plurals import format_count
 from kubelab.sim.kernel import SECOND
-from kubelab.sim.records.reasons import Subject
 from kubelab.sim.running import time_skip
 from kubelab.sim.running.budget import BudgetSpent
 from kubelab.views.core.controls.journal import get_journal
-from kubelab.views.core.drawing.workload_colors import get_workload_colors, inherit_colors
+from kubelab.views.core.drawing.workload_colors import inherit_colors
 from kubelab.views.core.stepping import budgets, search
 
-ZONE = "topology.kubernetes.io/zone"
-# The pods of these workloads are meant to end.
-FINITE_KINDS = ("Job", "CronJob")
 # The rollout of an app with more pods than this takes over a second to rehearse.
 MAX_REHEARSED_PODS = 20
 
@@ -47,36 +39,6 @@ class Rehearsal(NamedTuple):
             return Caption("The story is not over yet", "It is too long to preview to its end.")
         ending = get_story(self.fork, len(self.fork.trace)).list_chapters(self.fork)[-1]
         return Caption(ending.title, ending.why, ending.is_failure)
-
-    def list_losses(self) -> list[str]:
-        """Return a sentence for each app that has lost Ready pods, or its spread over nodes."""
-        before, after = (self._group_ready_pods(at) for at in (self.start, len(self.fork.trace)))
-        losses = (self._describe_loss(app, pods, after[app]) for app, pods in before.items())
-        return list(filter(None, losses))
-
-    def _group_ready_pods(self, event: int) -> defaultdict[Subject, list[Obj]]:
-        colors, apps = get_workload_colors(self.fork), defaultdict(list)
-        for pod in filter(is_ready, self.fork.at(event=event).list("Pod")):
-            app = colors.get_workload("Pod", key_of(pod))
-            if app.kind not in FINITE_KINDS and not get(pod, "metadata", "deletionTimestamp"):
-                apps[app].append(pod)
-        return apps
-
-    def _describe_loss(self, app: Subject, before: list[Obj], after: list[Obj]) -> str:
-        name = f"{app.kind} {app.key.rpartition('/')[2]}"
-        if len(after) < len(before):
-            left = format_count(len(after), "Ready pod")
-            return f"{name} is left with {left} instead of {len(before)}."
-        zones = {name_of(one): labels_of(one).get(ZONE) for one in self.fork.moment().list("Node")}
-        nodes = [{pod["spec"]["nodeName"] for pod in pods} for pods in (before, after)]
-        domains = {"on": ("node", nodes), "in": ("zone", [set(map(zones.get, n)) for n in nodes])}
-        for preposition, (noun, (old, new)) in domains.items():
-            if len(new) < len(old):
-                return (
-                    f"This undoes the spread of {name}: its {len(after)} pods end up {preposition} "
-                    f"{format_count(len(new), noun)} instead of {len(old)}."
-                )
-        return ""
 
 
 def rehearse(cluster: ClusterLike, commands: Sequence[str], max_events: int = 0) -> Rehearsal:

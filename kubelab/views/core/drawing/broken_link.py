@@ -8,12 +8,13 @@ from __future__ import annotations
 
 import json
 import re
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
 from kubelab.api.helpers.links.record import End, Grade, Link, Miss
 from kubelab.api.objects import key_of
-from kubelab.explain.health.links.mends import Mend
+from kubelab.explain.health.links.mends import Mend, describe_mends
 from kubelab.explain.health.links.wording import name_holder
 from kubelab.views.core.drawing.diagram import draw_label
 from kubelab.views.core.drawing.evidence import Fact, cite_object, constant
@@ -27,8 +28,8 @@ from kubelab.views.core.drawing.picture import (
     shift_path,
 )
 
-# The piece on which the button of the remedy sits.
-MEND = "link/mend"
+# The pieces on which the buttons of the remedies sit.
+MENDS = ("link/mend", "link/other-mend")
 # A picture's own advice, which would only repeat the remedy.
 ADVICE = "fix"
 PADDING, TITLE_HEIGHT, SIGN_SIZE, BUTTON_HEIGHT, NOTE_PITCH = 10, 24, 22, 26, 16
@@ -101,9 +102,9 @@ def _wrap(line: Line, columns: int) -> list[Line]:
 class Layout:
     """The two boxes of a link and its remedy, for a given width."""
 
-    def __init__(self, miss: Miss, mend: Mend | None, width: float) -> None:
+    def __init__(self, miss: Miss, mends: Sequence[Mend], width: float) -> None:
         self.miss, self.width = miss, width
-        self.mend = mend if mend and mend.commands else None
+        self.mends = [one for one in mends if one.commands]
         self.is_row = width >= MIN_ROW_WIDTH
         self.size, self.pitch = (14, 20) if self.is_row else (12, 16)
         self.box_width = (width - ROW_GAP) / 2 if self.is_row else width
@@ -115,7 +116,8 @@ class Layout:
         heights = [TITLE_HEIGHT + self.pitch * len(one) + 6 for one in self.lines]
         self.heights = [max(heights)] * 2 if self.is_row else heights
         self.boxes_height = max(heights) if self.is_row else sum(heights) + SIGN_SIZE
-        self.height = self.boxes_height + (8 + BUTTON_HEIGHT) * bool(self.mend)
+        rows = len(self.mends[:1] if self.is_row else self.mends)
+        self.height = self.boxes_height + (8 + BUTTON_HEIGHT) * rows
 
     def draw(self, picture: Picture, area: Area) -> None:
         x, y = area.x, area.y
@@ -127,9 +129,16 @@ class Layout:
         self._draw_end(picture, 0, x, y)
         self._draw_end(picture, 1, *second)
         self._draw_sign(picture, x, y)
-        if self.mend:
-            top = y + self.boxes_height + 8
-            self._draw_mend(picture, self.mend, Area(x, top, self.width, area.y + area.h - top))
+        top = y + self.boxes_height + 8
+        if len(self.mends) == 1:
+            room = Area(x, top, self.width, area.y + area.h - top)
+            self._draw_mend(picture, MENDS[0], self.mends[0], room)
+            return
+        for row, (key, mend) in enumerate(zip(MENDS, self.mends, strict=False)):
+            # Each button stands below the end that it changes, or else they follow each other.
+            left = x if mend.patch == self.miss.wanted.patch else second[0]
+            shift = 0 if self.is_row else row * (8 + BUTTON_HEIGHT)
+            self._draw_mend(picture, key, mend, Area(left, top + shift, self.box_width, 0))
 
     def _draw_end(self, picture: Picture, index: int, x: float, y: float) -> None:
         end = (self.miss.wanted, self.miss.found)[index]
@@ -170,21 +179,22 @@ class Layout:
         else:
             picture.put("link/sign", x, y + self.heights[0], w, h, body)
 
-    def _draw_mend(self, picture: Picture, mend: Mend, area: Area) -> None:
+    def _draw_mend(self, picture: Picture, key: str, mend: Mend, area: Area) -> None:
         """Say what the button does, beside it or below it. A still picture has no button."""
         left = measure_text(mend.label, 13, True) + 40 if self.is_row else 0
         top = 0 if self.is_row else BUTTON_HEIGHT + 2
-        lines = wrap_text(mend.text, area.w - left, 12)
+        text = describe_mends([mend])
+        lines = wrap_text(text, area.w - left, 12) if area.h else []
         if top + len(lines) * NOTE_PITCH > max(area.h, BUTTON_HEIGHT):
             lines = []
-        still = wrap_text(mend.text, area.w, 12)
+        still = wrap_text(text, area.w, 12)
         if len(still) * NOTE_PITCH > max(area.h, BUTTON_HEIGHT):
-            still = [f"{mend.label}."]
+            still = [f"{mend.label}{'.' if mend.is_fix else '?'}"]
         first = 17 if self.is_row and not lines[1:] else top + 12
         facts = (*_cite(self.miss.wanted), *_cite(self.miss.found))
         body, still_body = _draw_note(left, first, lines), _draw_note(0, 12, still)
         picture.put(
-            MEND, area.x, area.y, area.w, BUTTON_HEIGHT, body, still=still_body, facts=facts
+            key, area.x, area.y, area.w, BUTTON_HEIGHT, body, still=still_body, facts=facts
         )
 
 
@@ -202,21 +212,21 @@ def _cite(end: End) -> tuple[Fact, ...]:
     return own, *(constant(str(one)) for one in end.beside.values())
 
 
-def draw_broken_link(picture: Picture, miss: Miss, mend: Mend | None) -> None:
+def draw_broken_link(picture: Picture, miss: Miss, mends: Sequence[Mend]) -> None:
     """Put a link in the place of the pieces that the picture offers for it."""
     replaced = {one.key for one in picture.pieces if re.fullmatch(picture.room, one.key)}
-    if mend and mend.commands:
+    if any(one.commands for one in mends):
         _remove(picture, {ADVICE})
     area = _find_area([one for one in picture.pieces if one.key in replaced and one.w])
     area = _grow(area, picture, replaced) if area else None
-    layout = Layout(miss, mend, area.w) if area and area.w >= MIN_WIDTH else None
+    layout = Layout(miss, mends, area.w) if area and area.w >= MIN_WIDTH else None
     if area and layout and layout.height <= area.h:
         replaced |= {one.key for one in picture.pieces if area.contains(one) and one.w <= area.w}
         _remove(picture, replaced)
         layout.draw(picture, area)
         return
-    layout = Layout(miss, mend, picture.width)
-    has_note_below = layout.mend is not None and not layout.is_row
+    layout = Layout(miss, mends, picture.width)
+    has_note_below = len(layout.mends) == 1 and not layout.is_row
     area = Area(0, 0, picture.width, layout.height + (2 * NOTE_PITCH + GAP) * has_note_below)
     shift = area.h + PADDING
     picture.pieces = [

@@ -6,11 +6,12 @@ from typing import TYPE_CHECKING
 
 from kubelab.explain.chapters.chapter import ENDING, STATE, STEP, Chapter
 from kubelab.explain.endings.record import Ending
+from kubelab.explain.health.links.mends import Mend
 from kubelab.explain.health.links.wording import is_told, write_sentence
 from kubelab.explain.story import get_story
 from kubelab.views.core.controls.control import Control
 from kubelab.views.core.controls.remedies import preview_remedy
-from kubelab.views.core.drawing.broken_link import MEND, draw_broken_link, is_drawn
+from kubelab.views.core.drawing.broken_link import MENDS, draw_broken_link, is_drawn
 from kubelab.views.core.drawing.picture import Picture
 from kubelab.views.core.stepping import moves, projection
 
@@ -67,19 +68,25 @@ def describe_broken_link(view: View, headline: str) -> str:
 def add_broken_link(view: View, picture: Picture) -> None:
     if (ending := find_drawn_ending(view)) and ending.miss:
         # The remedy of a second slip waits until that of the first has been applied.
-        draw_broken_link(picture, ending.miss, None if view.is_preview else ending.mend)
+        draw_broken_link(picture, ending.miss, () if view.is_preview else _list_mends(ending))
 
 
 def list_mend_controls(view: View) -> list[Control]:
     ending = find_drawn_ending(view) if view.is_present and not view.is_preview else None
-    mend = ending.mend if ending else None
-    if not (ending and mend and mend.commands) or view.cluster.followed:
+    if ending is None or view.cluster.followed:
         return []
-
     request = ending.change.request if ending.change.is_failed_request else 0
 
-    def preview(shown: View, _: str) -> None:
-        preview_remedy(shown, mend.commands, request)
+    def build_button(name: str, piece: str, mend: Mend) -> Control:
+        def preview(shown: View, _: str) -> None:
+            preview_remedy(shown, mend.commands, request)
 
-    hint = "\n".join(mend.commands)
-    return [Control("mend", mend.label, apply=preview, hint=hint, style="primary", at=(MEND, 0, 0))]
+        hint, style = "\n".join(mend.commands), "primary" if mend.is_fix else ""
+        return Control(name, mend.label, apply=preview, hint=hint, style=style, at=(piece, 0, 0))
+
+    rows = zip(("mend", "other-mend"), MENDS, _list_mends(ending), strict=False)
+    return [build_button(*row) for row in rows if row[2].commands]
+
+
+def _list_mends(ending: Ending) -> tuple[Mend, ...]:
+    return (ending.mend,) if ending.mend else ()

@@ -1,0 +1,167 @@
+"""Choose the remedies that the user most likely meant, and try each of them on a finding.
+
+The correction of a slip comes first. It is a fix only if a fork loses the finding and gains none,
+not even a quiet one, because every step that points a web Service at Redis removes one finding.
+Otherwise it is offered as a question, which keeps a remedy where there are two slips.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Iterable, Sequence
+from functools import partial
+from typing import NamedTuple
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.helpers.links.record import Miss
+from kubelab.explain import forks
+from kubelab.explain.checkup.findings import run_checkup
+from kubelab.explain.checkup.record import Concern, find_app
+from kubelab.explain.checkup.restores import iter_restores
+from kubelab.explain.checkup.trials import (
+    Trial,
+    Verdict,
+    run_commands,
+    run_unchanged,
+    try_change,
+)
+from kubelab.explain.health.inference import get_subject
+from kubelab.explain.health.links.mends import Mend, are_simultaneous, list_mends
+from kubelab.explain.health.problems import Problems
+from kubelab.explain.health.summary import list_troubles
+
+# A fork is examined after each of these waits. Together they outlast the kubelet's retries.
+WAITS = (6, 12, 24, 48, 96)
+# A restored value starts new pods at once, so no retry has to be waited for.
+RESTORE_WAITS = WAITS[:4]
+# An ending tries a remedy without being asked. This is enough to roll out about ten pods.
+MAX_UNASKED_EVENTS = 3 * forks.MAX_EVENTS
+MAX_ASKED_EVENTS = 20 * forks.MAX_EVENTS
+
+
+class TriedMend(NamedTuple):
+    """A remedy that is on offer, with the fork in which it was tried, if any."""
+
+    mend: Mend
+    fork: ClusterLike | None = None
+
+
+def offer_mends(
+    problems: Problems, miss: Miss | None, concerns: Sequence[Concern], *, is_asked: bool = False
+) -> list[TriedMend]:
+    """Return the best remedy for a slip, or one for each end if both came in one command.
+
+    Args:
+        problems: The present of the cluster.
+        miss: The broken link.
+        concerns: The findings of the checkup.
+        is_asked: Whether the user waits for a diagnosis, which may run longer and run their code.
+    """
+    cluster, mends = problems.cluster, list_mends(problems, miss)
+    if miss is None or not (mends and mends[0].commands):
+        return list(map(TriedMend, mends))
+    targets = [one for one in _list_parts(concerns) if _identify(one.miss) == _identify(miss)]
+    max_events = MAX_ASKED_EVENTS if is_asked else MAX_UNASKED_EVENTS
+    count, offers = 2 if are_simultaneous(problems, miss) else 1, []
+    for mend in mends:
+        if not (is_asked or forks.can_run(cluster)):
+            offers.append(TriedMend(mend))
+            continue
+        trial = _try_on(cluster, mend, targets, concerns, WAITS, max_events)
+        max_events -= len(trial.fork.trace) - len(cluster.trace)
+        if trial.verdict not in (Verdict.REFUSED, Verdict.HARMFUL):
+            offers.append(TriedMend(mend._replace(is_fix=trial.verdict is Verdict.FIX), trial.fork))
+        if sum(one.mend.is_fix for one in offers) == count:
+            break
+    return ([one for one in offers if one.mend.is_fix] or offers)[:count]
+
+
+def find_restore(
+    problems: Problems, concern: Concern, concerns: Sequence[Concern]
+) -> TriedMend | None:
+    """Return the first way back to an earlier state that is a fix for a finding."""
+    for mend in iter_restores(problems, concern):
+        trial = _try_on(
+            problems.cluster, mend, [concern], concerns, RESTORE_WAITS, MAX_ASKED_EVENTS
+        )
+        if trial.verdict is Verdict.FIX:
+            return TriedMend(mend._replace(is_fix=True), trial.fork)
+    return None
+
+
+def _try_on(
+    cluster: ClusterLike,
+    mend: Mend,
+    targets: Sequence[Concern],
+    concerns: Sequence[Concern],
+    waits: Sequence[float],
+    max_events: int,
+) -> Trial:
+    goal = _FindingsGo(cluster, targets, concerns)
+    change = partial(run_commands, commands=mend.commands)
+    trial = try_change(cluster, change, goal, waits, max_events=max_events)
+    if trial.verdict is not Verdict.FIX:
+        return trial
+    # Without a finding, only the harm that a change could do has been tested.
+    is_shown = bool(targets)
+    if is_shown and cluster.imported is not None:
+        # A stand-in for a real program may work, whatever was wrong with the real one.
+        is_shown = goal.has_targets(_examine(run_unchanged(cluster, trial.fork)))
+    return trial if is_shown else trial._replace(verdict=Verdict.UNTRIED)
+
+
+class _FindingsGo:
+    """The goal that some findings go, and that no other one comes."""
+
+    def __init__(
+        self, cluster: ClusterLike, targets: Sequence[Concern], concerns: Sequence[Concern]
+    ) -> None:
+        self.cluster, self.keys = cluster, {one.key for one in targets}
+        self.links = {_identify(one.miss) for one in targets}
+        self.about = {subject for one in targets for subject in one.about}
+        self.known = {one.key for one in _list_parts(concerns)} - self.keys
+        self.gained: set[Hashable] = set()
+
+    def has_targets(self, parts: Iterable[Concern]) -> bool:
+        """Check for one of the findings, unless it now has another broken link behind it."""
+        return any(
+            one.key in self.keys and (one.miss is None or _identify(one.miss) in self.links)
+            for one in parts
+        )
+
+    def __call__(self, fork: ClusterLike) -> bool | None:
+        problems = Problems(fork)
+        parts = _list_parts(run_checkup(problems))
+        if self.has_targets(parts):
+            return None
+        gained: set[Hashable] = {one.key for one in parts if one.key not in self.known}
+        if gained:
+            # A finding that is seen only once may belong to the rollout.
+            self.gained, lasting = gained, gained & self.gained
+            if not lasting:
+                return None
+            # Another app may have been about to fail anyway.
+            expected = {one.key for one in _examine(run_unchanged(self.cluster, fork))} - self.keys
+            if not lasting <= expected:
+                return False
+            self.known |= expected
+            if not gained <= expected:
+                return None
+        passing = (one for one in list_troubles(problems) if one.is_passing)
+        apps = (find_app(problems.stored, one.subject) for one in passing)
+        return True if self.about.isdisjoint(apps) else None
+
+
+def _examine(cluster: ClusterLike) -> list[Concern]:
+    return _list_parts(run_checkup(Problems(cluster)))
+
+
+def _list_parts(concerns: Iterable[Concern]) -> list[Concern]:
+    return [part for one in concerns for part in one.parts]
+
+
+def _identify(miss: Miss | None) -> Hashable:
+    """Return what a broken link has in common with itself, as any request or fork finds it."""
+    if miss is None:
+        return None
+    ends = miss.wanted, miss.found
+    return tuple((get_subject(end.obj), end.path, str(end.value)) for end in ends if end.obj)

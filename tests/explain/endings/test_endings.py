@@ -103,7 +103,7 @@ ENDINGS = {
     "no DNS": (remove_coredns, "Settled: No name can be resolved|100% of the requests to web fail"),
     "silent probe": (fail_silent_probe, "Stuck|readiness probe fails: its command"),
     "repair": (repair_probe, "rm /tmp/x|quiet now has 1 Ready pod"),
-    "class": (use_missing_class, "Stuck: album|StorageClass fast does not exist|Create Storage"),
+    "class": (use_missing_class, "Stuck: album|StorageClass fast does not exist|Change fast to"),
     "host port": (
         roll_out_on_host_port,
         "Stuck|An old pod holds the host port|maxUnavailable to 1",

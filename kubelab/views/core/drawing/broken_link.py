@@ -193,9 +193,7 @@ class Layout:
         first = 17 if self.is_row and not lines[1:] else top + 12
         facts = (*_cite(self.miss.wanted), *_cite(self.miss.found))
         body, still_body = _draw_note(left, first, lines), _draw_note(0, 12, still)
-        picture.put(
-            key, area.x, area.y, area.w, BUTTON_HEIGHT, body, still=still_body, facts=facts
-        )
+        picture.put(key, area.x, area.y, area.w, BUTTON_HEIGHT, body, still=still_body, facts=facts)
 
 
 def _draw_note(x: float, baseline: float, lines: list[str]) -> str:

@@ -11,6 +11,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
+from kubelab.api.objects import Obj
 from kubelab.explain.checkup.record import Concern, Harm, build_concern, find_app
 from kubelab.explain.health import routes
 from kubelab.explain.health.cpu_waits import describe_share, find_awaited_share
@@ -28,6 +29,7 @@ if TYPE_CHECKING:
     from kubelab.addons.load.state import Load
     from kubelab.addons.load.statistics import SecondStats
     from kubelab.addons.load.waits import Wait
+    from kubelab.sim.log import AppendOnlyLog
 
 # Requests are slow if they take this many times as long as before, and this many seconds longer.
 SLOWDOWN, MIN_EXTRA_SECONDS = 3, 0.04
@@ -98,7 +100,7 @@ def _count_responses(second: SecondStats) -> int:
     return sum(count for _, count in second.by_pod)
 
 
-def _measure(seconds: Sequence[SecondStats], first: int, end: int) -> Period | None:
+def _measure(seconds: AppendOnlyLog[SecondStats], first: int, end: int) -> Period | None:
     """Return the shortest period before the index `end` that has enough responses."""
     from kubelab.addons.load.statistics import compute_percentiles, get_merged_histogram
 
@@ -112,7 +114,7 @@ def _measure(seconds: Sequence[SecondStats], first: int, end: int) -> Period | N
     return None
 
 
-def _find_fastest(seconds: Sequence[SecondStats], first: int, end: int) -> Period | None:
+def _find_fastest(seconds: AppendOnlyLog[SecondStats], first: int, end: int) -> Period | None:
     """Return the fastest of some earlier periods. An error can be fast, so they have none."""
     # The steps are powers of two, so that the same periods are looked at while time passes.
     step = 2 ** ((end - first) // MAX_EARLIER_PERIODS).bit_length()
@@ -187,7 +189,7 @@ def _describe_cpu_wait(
     problems: Problems, pod: Subject, container: str, share: CpuShare
 ) -> tuple[str, str]:
     who = name_subject(find_app(problems.stored, pod))
-    cause = describe_share(share, find_subject(problems.stored.moment, pod), container)
+    cause = describe_share(share, find_subject(problems.stored.moment, pod) or Obj(), container)
     return f"cpu {share.constraint}", f"{who} waits for the CPU: {cause}"
 
 

@@ -91,10 +91,31 @@ class Attempt(NamedTuple):
     error: str = ""
 
 
+class FailedCommand(NamedTuple):
+    """A kubectl command that has failed in a script.
+
+    Attributes:
+        verb: Its first words, such as `kubectl logs`.
+        after: The length of the trace when it began.
+        until: The length of the trace when it ended.
+        is_write: Whether it was meant to change an object.
+        error: What it printed.
+        hint: What the command line would have added, if anything.
+    """
+
+    verb: str
+    after: int
+    until: int
+    is_write: bool
+    error: str
+    hint: str
+
+
 class TerminalLike(Protocol):
     """A terminal, as the views use it. `TerminalSession` documents the members."""
 
     last_error: str
+    script_failure: FailedCommand | None
     save_error: str
     is_save_in_memory: bool
 

@@ -160,16 +160,17 @@ def _run_line(variables: dict[str, Any], cluster: Cluster, line: str, cell: str)
         sys.stdout.write(error.stdout)
         sys.stderr.write(error.stderr)
         sys.stdout.writelines(f"{note}\n" for note in error.__notes__)
-        _name_pasted_characters(f"{line}\n{cell}")
+        _explain_failure(line, cell, error.stderr, cluster)
         return error.code
     return 0
 
 
-def _name_pasted_characters(text: str) -> None:
-    if not text.isascii():
-        from kubelab.tools.terminal.remarks import name_pasted_characters
+def _explain_failure(line: str, cell: str, error: str, cluster: Cluster) -> None:
+    from kubelab.tools.terminal import remarks
 
-        sys.stderr.writelines(f"kubelab: {one}\n" for one in name_pasted_characters(text))
+    hints = remarks.name_pasted_characters(f"{line}\n{cell}")
+    hints = hints or remarks.advise_on_arguments(f"kubectl {line}", error, cluster)
+    sys.stderr.writelines(f"kubelab: {one}\n" for one in hints)
 
 
 def _find_plain_arguments(variables: dict[str, Any], line: str) -> str | None:

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import builtins
 import dataclasses
+import shlex
 import sys
 import threading
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -1326,12 +1327,17 @@ class Cluster(InspectionMixin):
             deployment.apps/web
         """
         from kubelab.tools.kubectl import commands, python_client, results
+        from kubelab.tools.kubectl.errors import KubectlError
 
         if not isinstance(args, (str, list, tuple)):
             raise TypeError(f"args must be a string or a list of strings, got {args!r}")
         # kubelab's own commands must work whichever context the user has chosen.
         with python_client.as_administrator(not notices.is_called_by_user()):
-            return results.CommandOutput(commands.run(self, args))
+            try:
+                return results.CommandOutput(commands.run(self, args))
+            except KubectlError as error:
+                error.list_hints = partial(_advise_on_kubectl, self, args, error.stderr)
+                raise
 
     def terminal(
         self,
@@ -1377,7 +1383,9 @@ class Cluster(InspectionMixin):
         # Generated code passes `pause=0`, and has to keep the timing of what it repeats.
         is_own = pause > 0 and notices.is_called_by_user()
         with self.startup.track_call(self) if is_own else nullcontext():
-            return self.terminal_session.run(script, pause=pause, timeout=timeout, echo=echo)
+            return self.terminal_session.run(
+                script, pause=pause, timeout=timeout, echo=echo, explains=True
+            )
 
     @property
     def terminal_session(self) -> TerminalSession:
@@ -2039,3 +2047,10 @@ class Watch(PublicApi):
         if not self.closed:
             self.closed = True
             self._cluster.act(self._client, "close", self._token)
+
+
+def _advise_on_kubectl(cluster: Cluster, args: str | Sequence[str], error: str) -> list[str]:
+    from kubelab.tools.terminal.remarks import advise_on_arguments
+
+    line = args if isinstance(args, str) else shlex.join(map(str, args))
+    return advise_on_arguments(f"kubectl {line.removeprefix('kubectl ')}", error, cluster)

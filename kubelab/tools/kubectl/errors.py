@@ -11,6 +11,7 @@ Upstream: StandardErrorMessage and MultilineError in k8s.io/kubectl/pkg/cmd/util
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Any
 
 from kubelab.api.errors import ApiError
@@ -37,6 +38,8 @@ class KubectlError(Exception):
         self.code = code
         self.stdout = stdout
         self.__notes__: list[str] = []
+        # A notebook shows these below the error, as the command line does.
+        self.list_hints: Callable[[], list[str]] = list
 
     def __reduce__(self) -> Any:
         return KubectlError, (self.stderr, self.code, self.stdout), {"__notes__": self.__notes__}
@@ -44,7 +47,7 @@ class KubectlError(Exception):
     def _render_traceback_(self) -> list[str]:
         """Show kubectl's output in a notebook, without a traceback."""
         lines = [*self.stdout.splitlines(), *self.stderr.splitlines()] or [str(self)]
-        return [*lines, *self.__notes__]
+        return [*lines, *self.__notes__, *(f"kubelab: {one}" for one in self.list_hints())]
 
 
 class CommandError(Exception):

@@ -11,6 +11,7 @@ from os.path import exists, isfile
 from posixpath import basename, isabs, normpath, splitext
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.tools.kubectl import options
 from kubelab.tools.terminal import command_text, manifest_errors
 from kubelab.tools.terminal.advice import arguments, patches
 from kubelab.tools.terminal.advice.fields import find_similar
@@ -109,21 +110,29 @@ def advise_on_command(
     """Say what to do about the flags, names or patch that kubectl has refused."""
     if match := MISSING_PATH.search(stderr):
         return _suggest_file(match[1], files)
-    return _advise_on_arguments(command, stderr, cluster)
+    return advise_on_arguments(command, stderr, cluster)
 
 
-def _advise_on_arguments(command: str, stderr: str, cluster: ClusterLike) -> list[str]:
+def advise_on_arguments(command: str, stderr: str, cluster: ClusterLike) -> list[str]:
+    """Do the same without a terminal's files."""
     for name, *words in command_text.list_simple_commands(command):
         if name in ("kubectl", "k") and (advice := arguments.advise(words, stderr, cluster)):
             return [advice]
     return []
 
 
+def find_kubectl_verb(command: str) -> str:
+    """Return the first words of a line's last kubectl command, such as `kubectl logs`, if any."""
+    lines = command_text.list_simple_commands(command)
+    calls = [words for name, *words in lines if name in ("kubectl", "k")]
+    return f"kubectl {options.find_command(calls[-1])[0]}".strip() if calls else ""
+
+
 def advise_on_warning(command: str, stderr: str, cluster: ClusterLike) -> list[str]:
     """Say where a field belongs that a successful patch has dropped."""
     if patches.UNKNOWN_FIELD_WARNING not in stderr:
         return []
-    return _advise_on_arguments(command, stderr, cluster)
+    return advise_on_arguments(command, stderr, cluster)
 
 
 def advise_on_real_files(commands: list[str], files: TerminalFiles) -> dict[str, Remarks]:

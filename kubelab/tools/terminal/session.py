@@ -12,11 +12,11 @@ import re
 import textwrap
 from collections import deque
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import NamedTuple
 
-from kubelab.api.clusterlike import Attempt, ClusterLike
+from kubelab.api.clusterlike import Attempt, ClusterLike, FailedCommand
 from kubelab.node.programs.shell.language import jobs
 from kubelab.node.programs.shell.language.parser import CommandBuffer
 from kubelab.node.programs.shell.language.streams import OutOfMemory
@@ -130,6 +130,7 @@ class TerminalSession:
     Attributes:
         last_error: What the last command wrote to stderr, if it failed.
         last_hints: The likely reasons for that failure, such as a missing file.
+        script_failure: The last kubectl command that failed in the latest script that `explains`.
         save_error: Why the text of the editor that was closed last was not written, if it was not.
         is_save_in_memory: Whether that text went to a file that a task's folder does not hold.
     """
@@ -138,6 +139,9 @@ class TerminalSession:
     is_save_in_memory = False
     # Whether a person has typed the latest command, as opposed to a script.
     _is_typed = False
+    script_failure: FailedCommand | None = None
+    # Whether the latest script `explains`, and the length of the trace when its command began.
+    _explains, _command_start = False, 0
 
     def __init__(self, cluster: ClusterLike) -> None:
         self._computer = Computer(cluster)
@@ -418,7 +422,9 @@ class TerminalSession:
             if command.strip() and computer.history[-1:] != [command]:
                 computer.history[:] = [*computer.history[1 - MAX_HISTORY :], command]
             self._running, shell.has_failed_stage = command, False
-            self._is_typed = computer.is_interactive
+            self._is_typed, self._command_start = computer.is_interactive, len(self.cluster.trace)
+            if self._is_typed:
+                self.script_failure = None
             computer.has_omitted_events = False
             shell.errors.clear()
             self._run_command(command)
@@ -438,6 +444,8 @@ class TerminalSession:
             self.last_error = make_printable("".join(shell.errors)).strip()
             hints = added.list_hints(self.last_error, TerminalFiles(shell))
             self.last_hints = self._explain_failure(command) or hints
+            if self._explains and not self._is_typed:
+                self._note_script_failure(command)
         elif computer.is_interactive or not self._has_keyboard:
             if remarks.has_pasted_syntax(command):
                 self.last_hints = remarks.name_pasted_characters(command)
@@ -450,16 +458,29 @@ class TerminalSession:
             self._report(sentence)
 
     def _explain_failure(self, command: str) -> list[str]:
-        files = TerminalFiles(self._computer.shell)
-        try:
-            hints = remarks.explain_failure(command, files)
-            if hints or not self._is_typed:
-                return hints
-            failure = command, self.last_error, files, self.cluster
+        # The command has already reported a file that it cannot read.
+        with suppress(OSError, OutOfMemory):
+            hints = remarks.explain_failure(command, TerminalFiles(self._computer.shell))
+            return hints or (self._advise(command) if self._is_typed else [])
+        return []
+
+    def _advise(self, command: str) -> list[str]:
+        failure = command, self.last_error, TerminalFiles(self._computer.shell), self.cluster
+        with suppress(OSError, OutOfMemory):
             return remarks.advise_on_manifests(*failure) or remarks.advise_on_command(*failure)
-        except (OSError, OutOfMemory):
-            # The command has already reported a file that it cannot read.
-            return []
+        return []
+
+    def _note_script_failure(self, command: str) -> None:
+        """Keep a failure for the views, because a script prints no advice."""
+        verb, attempt = remarks.find_kubectl_verb(command), self.last_attempt
+        if not (verb and self.last_error):
+            return
+        is_write = attempt is not None and not attempt.host
+        hint = " ".join(self.last_hints or self._advise(command))
+        # A look that fails without a hint must not hide an earlier failure.
+        if is_write or hint:
+            span = self._command_start, len(self.cluster.trace)
+            self.script_failure = FailedCommand(verb, *span, is_write, self.last_error, hint)
 
     def _run_command(self, command: str) -> None:
         shell = self._computer.shell
@@ -762,9 +783,18 @@ class TerminalSession:
     # Scripts.
 
     def run(
-        self, script: str, *, pause: float = 1, timeout: float = 900, echo: bool = False
+        self,
+        script: str,
+        *,
+        pause: float = 1,
+        timeout: float = 900,
+        echo: bool = False,
+        explains: bool = False,
     ) -> TerminalOutput:
-        """Type a script line by line, and return its output. See `Cluster.terminal`."""
+        """Type a script line by line, and return its output. See `Cluster.terminal`.
+
+        With `explains`, a failed command becomes the `script_failure`.
+        """
         lines = deque(_split_lines(textwrap.dedent("\n".join(_split_lines(script))).strip("\n")))
         computer, shell = self._computer, self._computer.shell
         with self._use_cluster():
@@ -774,6 +804,7 @@ class TerminalSession:
             self._typed.clear()
             self._echoes, self._ends_line, computer.is_interactive = echo, True, False
             shell.has_exited, had_errexit = False, "errexit" in shell.options
+            self._explains, self.script_failure = explains, None
             try:
                 self._type_script(lines, round(pause * SECOND), timeout)
             finally:

@@ -44,6 +44,7 @@ from kubelab.views.core.drawing.picture import LINK, WIDTH, Picture
 from kubelab.views.core.drawing.workload_colors import inherit_colors
 from kubelab.views.core.experiment import get_open_experiment
 from kubelab.views.core.exports import still
+from kubelab.views.core.frames import script_failure
 from kubelab.views.core.frames.choice import describe_words
 from kubelab.views.core.frames.headline import Headline
 from kubelab.views.core.frames.rendering import Renderer
@@ -891,6 +892,8 @@ class View(Nesting, PublicApi):
                     continue
                 step = Headline.from_parts(self._describe_step(cursor, BY_CHAPTER))
                 chapters[index] = chapter._replace(title=step.what, why=step.split_lines()[1])
+            if chapters:
+                chapters[-1] = script_failure.add_to_ending(self, chapters[-1])
             return chapters
 
     def _describe_step(self, cursor: Cursor, by: str) -> dict[str, str]:

@@ -2,6 +2,9 @@
 
 import pytest
 
+from kubelab import views
+from kubelab.tools.kubectl.errors import KubectlError
+from tests.support.page import Page
 from tests.support.tiers import mark_others
 
 CREATE = "create deployment api --image=nginx"
@@ -42,6 +45,11 @@ MISTAKES = {
     "scale web --replicas=2": "`deployment/web` or `service/web`",
     "logs web": "write `deployment/web`",
     "logs coredns": "write `deployment/coredns -n kube-system`",
+    "logs web-75675f5897-7ci7o": "of web is `web-",
+    "describe pod web-2035384211-qqcnn": "of web is `web-",
+    "exec web-xxxxxxxxxx-xxxxx -- ls": "of web is `web-",
+    "logs coredns-5d78c9869d-abcde": " -n kube-system`",
+    "logs kubernetes-bootcamp-5c69669756-hz8f2": "`kubectl get pods` lists yours",
     "delete pod web": "`kubectl get pods` lists them",
     "set image deployment/web web=nginx:1.28": "name of a container: nginx.",
     patch('{"spec": {"replica": 2}}'): "Write replicas instead",
@@ -62,6 +70,9 @@ MISTAKES = {
 WITHOUT_ADVICE = [
     patch('{"spec": {"replicas": 2}}'),
     "logs nothing",
+    "logs web-cache",
+    "logs web-backend-redis",
+    "logs web-3",
     "get nothing",
     "get pods --nonsense",
     "apply -f nothing.yaml",
@@ -92,3 +103,51 @@ def test_nothing_is_added_without_a_likely_remedy(c, line):
 @pytest.mark.slow
 def test_a_script_gets_no_remedy(c):
     assert "kubelab: " not in c.terminal_session.run(f"kubectl {CREATE} -e A=b")
+
+
+def read_ending(c, show=views.architecture):
+    """Return the last chapter's label and words, which the picture's headline must have too."""
+    view = show(c).end()
+    last = view.chapters[-1]
+    assert last.why.rpartition(". ")[2] in Page(view).head["sentence"]["text"]
+    return f"{last.label}: {last.title}. {last.why}"
+
+
+# A patch that only warns has not failed.
+FAILURES = [line for line in MISTAKES if not line.startswith("patch")]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("line", mark_others(FAILURES, "sweep", keep=3))
+def test_a_scripts_ending_has_the_remedy(c, line):
+    assert "kubelab: " not in c.terminal(f"kubectl {line}")
+    assert MISTAKES[line] in read_ending(c)
+    c.kubectl("create configmap later")
+    assert MISTAKES[line] not in read_ending(c)
+
+
+@pytest.mark.slow
+def test_a_write_that_was_never_sent_ends_with_its_own_error_and_keeps_a_fault(c):
+    assert c.terminal("kubectl delete pod web").status
+    assert "`kubectl get pods` lists them" in read_ending(c)
+    assert c.terminal("kubectl expose pod box; kubectl get pods; kubectl scale deploy web").status
+    ending = read_ending(c)
+    assert ending.startswith("Failed: Nothing was written") and "not found" not in ending
+    c.terminal("kubectl create deployment broken --image=nginx:nope")
+    c.settle()
+    c.terminal("kubectl scale deploy web")
+    assert "replicas" in (ending := read_ending(c)) and "nginx:nope" in ending
+
+
+@pytest.mark.slow
+def test_a_look_that_fails_on_purpose_leaves_the_ending_alone(c):
+    c.terminal("kubectl delete pod box")
+    before = read_ending(c)
+    assert c.terminal("kubectl get pod box").status and read_ending(c) == before
+
+
+def test_a_notebook_shows_the_remedy_below_an_exception(c):
+    with pytest.raises(KubectlError) as caught:
+        c.kubectl("logs web")
+    assert "deployment/web" not in str(caught.value)
+    assert "write `deployment/web`" in caught.value._render_traceback_()[-1]

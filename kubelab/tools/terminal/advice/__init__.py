@@ -4,8 +4,9 @@ The errors themselves stay as Kubernetes words them, and nothing here decides wh
 valid. Each advice can be read without its error.
 
 A remedy appears in the editor, after a typed kubectl command, and from Check in a task with
-manifests. Scripts get none. Remedies for a field's name, place and type come from the schema of the
-built-in kinds, so for an unknown field of a custom resource, the editor can only mark the line.
+manifests. After a script, the views' ending has it. Remedies for a field's name, place and type
+come from the schema of the built-in kinds, so for an unknown field of a custom resource, the editor
+can only mark the line.
 
 `fields` pairs a document with its schema. `lines` repairs indentation and punctuation, `header`
 the apiVersion and kind, `placement` unknown fields, and `shapes` values of the wrong type.

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 
 from kubelab.api import kinds
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import Obj, get, name_of, namespace_of
+from kubelab.api.objects import Obj, controller_of, get, labels_of, name_of, namespace_of
 from kubelab.tools.kubectl.flags import Flags
 from kubelab.tools.terminal.advice.fields import find_similar, join_words
 
@@ -20,6 +20,9 @@ WORKLOADS = ("Deployment", "StatefulSet", "DaemonSet", "Job", "CronJob")
 # The kinds whose objects a beginner names without their kind.
 NAMED_KINDS = (*WORKLOADS, "Pod", "Service", "Node", "Namespace")
 NODE_COMMANDS = ("cordon", "uncordon", "drain")
+# Kubernetes' random suffixes have no vowels, but those in older tutorials do, beside a digit.
+_RANDOM = r"(?=[a-z]*\d|[^aeiou-]+(?:-|$))[a-z0-9]"
+GENERATED_NAME = re.compile(rf"(.+?)(-{_RANDOM}{{6,10}})?-({_RANDOM}{{5}}|(?(2)[a-z]{{5}}|(?!)))")
 POD_COMMANDS = ("logs", "exec", "port-forward")
 
 
@@ -37,6 +40,7 @@ def advise(flags: Flags, error: str, cluster: ClusterLike) -> str:
                 or _advise_on_namespace(kind, name, flags, cluster)
                 or _advise_on_workload(kind, name, flags, cluster)
                 or _advise_on_spelling(kind, name, flags, cluster)
+                or _advise_on_generated_name(kind, name, flags, cluster)
             )
     if "unable to find container named" in error:
         return _advise_on_container(flags, cluster)
@@ -96,6 +100,35 @@ def _advise_on_spelling(kind: kinds.Kind, name: str, flags: Flags, cluster: Clus
     # Sibling pods and nodes differ in a character or two, so only their letters' order may differ.
     similar = find_similar(name, names, 0.8 if kind.kind == "Namespace" else 1)
     return f"Did you mean {names[similar]}?" if similar and names[similar] != name else ""
+
+
+def _advise_on_generated_name(
+    kind: kinds.Kind, name: str, flags: Flags, cluster: ClusterLike
+) -> str:
+    """Recognize the name of a pod from a tutorial, or of one that has been replaced."""
+    match = GENERATED_NAME.fullmatch(name) if kind.kind == "Pod" else None
+    if match is None:
+        return ""
+    problem = "Pods' names end in random characters."
+    pods = [
+        pod
+        for pod in cluster.moment().list("Pod", flags.get_string("namespace") or None)
+        if _get_stem(pod) in (match[1], match[1] + (match[2] or ""))
+        and not get(pod, "metadata", "deletionTimestamp")
+    ]
+    if not pods:
+        return f"{problem} `kubectl get pods` lists yours." if match[2] else ""
+    pod = min(pods, key=lambda one: bool(_format_namespace(one)))
+    subject = "One of your pods" if pods[1:] else "Your pod"
+    return f"{problem} {subject} of {_get_stem(pod)} is `{name_of(pod)}{_format_namespace(pod)}`."
+
+
+def _get_stem(pod: Obj) -> str:
+    """Return the part of a pod's name that the user has chosen, if the rest is random."""
+    if get(controller_of(pod), "kind") == "StatefulSet":
+        return ""
+    prefix = str(get(pod, "metadata", "generateName", default="")).removesuffix("-")
+    return prefix.removesuffix(f"-{labels_of(pod).get('pod-template-hash')}")
 
 
 def _advise_on_container(flags: Flags, cluster: ClusterLike) -> str:

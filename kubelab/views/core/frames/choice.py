@@ -27,7 +27,7 @@ from kubelab.explain.story import find_latest_start, get_story
 from kubelab.explain.wording.decisions import describe_actor
 from kubelab.sim.running.settling import next_work_time
 from kubelab.views.core.controls.journal import get_journal
-from kubelab.views.core.frames import headline
+from kubelab.views.core.frames import headline, script_failure
 from kubelab.views.core.frames.account import Account
 from kubelab.views.core.frames.broken_links import describe_broken_link
 from kubelab.views.core.frames.headline import Headline
@@ -69,6 +69,7 @@ def choose_headline(
     else:
         step = headline.lead_step(view, _describe_step(view, words))
         chosen = _add_breakage(view, step, breakage)
+    chosen = script_failure.add_to_headline(view, chosen, breakage)
     chosen = chosen.add(describe_broken_link(view, chosen.to_sentence()["text"]))
     chosen = _guide(view, chosen).add(view.player.tour.describe_step())
     if view.remedy:

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import AbstractContextManager, contextmanager
+from contextlib import contextmanager
 from posixpath import basename
 
 from kubelab.api.clusterlike import ClusterLike, TerminalLike
@@ -175,11 +175,9 @@ class FolderJournal(Journal):
         if edited and edited.removeprefix(f"{HOME}/") in self.folder.unsaved:
             self.terminal.is_save_in_memory = True
 
-    def rolling_back(
-        self, label: str = "", restore_view: RestoreView = None
-    ) -> AbstractContextManager[Checkpoint | None]:
+    def _take_checkpoint(self, label: str, restore_view: RestoreView) -> Checkpoint:
         self._replaced = {}
-        return super().rolling_back(label, restore_view)
+        return super()._take_checkpoint(label, restore_view)
 
     def roll_back(self, checkpoint: Checkpoint) -> None:
         with SignalShield():

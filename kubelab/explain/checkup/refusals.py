@@ -16,12 +16,11 @@ from kubelab.api.objects import Obj, get, labels_of, namespace_of
 from kubelab.api.rbac.rules import AccessAttributes
 from kubelab.explain import forks
 from kubelab.explain.checkup.record import Concern, Harm, build_concern, find_app
-from kubelab.explain.health.clues import _get_denied_user
+from kubelab.explain.health.clues import list_last_denials
 from kubelab.explain.health.inference import Stored, get_subject, is_active
 from kubelab.explain.health.links.access import find_access_miss
 from kubelab.explain.health.links.objects import list_distinct_pods, list_in
 from kubelab.explain.health.problems import Problems
-from kubelab.explain.index import index_of
 from kubelab.explain.records.actions import get_action_log
 from kubelab.explain.records.holds import find_subject
 from kubelab.explain.records.permissions import build_resolver, name_user
@@ -111,10 +110,8 @@ def _list_guarded(stored: Stored, subject: Subject) -> list[Subject]:
 
 def iter_denials(problems: Problems) -> Iterator[Concern]:
     """Yield the slips in roles and bindings for which an account would still be refused."""
-    cluster, stored = problems.cluster, problems.stored
-    index = index_of(cluster, "denials", _get_denied_user)
-    for number in filter(None, (index.find_last(user, problems.event) for user in index.ids)):
-        denial = cluster.trace[number - 1]
+    stored = problems.stored
+    for denial in list_last_denials(problems.cluster, problems.event):
         miss = find_access_miss(problems, denial)
         if miss is None or not _is_slip(miss):
             continue

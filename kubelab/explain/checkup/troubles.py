@@ -71,6 +71,7 @@ def build_from_problem(problems: Problems, problem: Problem) -> Concern:
         problem.text,
         problem=problem,
         miss=find_miss(problems, problem),
+        about=[one for one in [problem.root.values.get("workload")] if isinstance(one, Subject)],
         is_quiet=reason in USUAL or problem.reason == Reason.LEFT_OVER,
     )
 

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.links.record import Grade
 from kubelab.explain.apps.reach import ActionReach
-from kubelab.explain.endings import components, remedies, repairs
+from kubelab.explain.endings import components, remedies, repairs, standing
 from kubelab.explain.endings.administration import iter_administration_effects
 from kubelab.explain.endings.causes import find_clues, find_ending_miss, find_other_clues
 from kubelab.explain.endings.change import find_change
@@ -16,7 +16,19 @@ from kubelab.explain.endings.connections import Prober
 from kubelab.explain.endings.drains import add_drain_facts, iter_drain_effects
 from kubelab.explain.endings.effects import list_effects
 from kubelab.explain.endings.node_groups import find_node_scaling
-from kubelab.explain.endings.record import Clients, Effect, EffectKind, Ending, Fact, Rank
+from kubelab.explain.endings.record import (
+    KEPT,
+    LOSSES,
+    Clients,
+    Connection,
+    Effect,
+    EffectKind,
+    Ending,
+    Fact,
+    Rank,
+    Reach,
+    Traffic,
+)
 from kubelab.explain.endings.scaling import iter_idle_autoscalers, iter_scaling_effects
 from kubelab.explain.endings.stalls import list_stalls
 from kubelab.explain.endings.storage import list_data_effects
@@ -27,6 +39,7 @@ from kubelab.explain.health.problems import Problem, RootCause
 from kubelab.explain.readers.milestones import Milestone
 from kubelab.explain.records.namesakes import find_homes
 from kubelab.explain.wording.preemptions import find_preemption
+from kubelab.sim.records.reason_names import Reason
 
 
 def _find_internal_error(story: Comparison, ending: Ending) -> tuple[Fact, ...]:
@@ -39,14 +52,40 @@ def _find_internal_error(story: Comparison, ending: Ending) -> tuple[Fact, ...]:
     )
 
 
-def _list_deciders(story: Comparison, effects: list[Effect]) -> list[Effect]:
-    """Return the effects of disks and autoscalers. No single one sums up a story of many apps."""
-    deciders = [*list_data_effects(story), *iter_scaling_effects(story)]
-    if sum(one.rank is Rank.APP for one in effects) > MAX_LISTED or find_preemption(
-        story.milestones
-    ):
-        return [one._replace(rank=Rank.ASIDE) for one in deciders]
+def _list_deciders(
+    story: Comparison, effects: list[Effect], traffic: Traffic | None
+) -> list[Effect]:
+    """Return the effects of disks and autoscalers. Only a loss leads whatever else has happened."""
+    results = [one for one in effects if one.rank is Rank.APP]
+    is_crowded = len(results) > MAX_LISTED or find_preemption(story.milestones) is not None
+    has_failed = traffic is not None and traffic.failed > 0
+    repaired = {one.subject for one in results if one.kind is EffectKind.REPAIRED}
+    deciders = []
+    for one in (*list_data_effects(story), *iter_scaling_effects(story)):
+        name = one.facts[0].name
+        is_minor = is_crowded or (name in KEPT and (has_failed or bool(repaired - {one.subject})))
+        deciders.append(one._replace(rank=Rank.ASIDE) if is_minor and name not in LOSSES else one)
     return deciders
+
+
+def _demote_old_blocks(story: Comparison, effects: list[Effect], clients: Clients) -> Clients:
+    """Keep a connection that a policy has always dropped from displacing a new harm."""
+
+    def is_old(one: Connection) -> bool:
+        root = one.problem.root if one.problem else None
+        if root is None or root.reason != Reason.DENIED or not story.before.find(root.subject):
+            return False
+        return one.before is Reach.NONE or (one.before is Reach.UNTESTED and not one.has_called)
+
+    has_harm = clients.has_outage or not all(map(is_old, clients.lost))
+    results = (one for one in effects if one.rank <= Rank.APP)
+    if not (has_harm or any(one.kind in (EffectKind.BROKEN, EffectKind.GONE) for one in results)):
+        return clients
+    connections = (
+        one._replace(is_news=False, rank=Rank.ASIDE) if is_old(one) else one
+        for one in clients.connections
+    )
+    return clients._replace(connections=tuple(connections))
 
 
 class EndingBuilder:
@@ -84,11 +123,11 @@ class EndingBuilder:
         effects += components.iter_effects(story, new_faults)
         effects += iter_administration_effects(story)
         effects += iter_idle_autoscalers(story)
-        effects += _list_deciders(story, effects)
+        traffic, other_traffic = split_traffic(story)
+        effects += _list_deciders(story, effects, traffic)
         preemption = find_preemption(milestones) if action else None
         if not preemption:
             effects += list(iter_drain_effects(story, effects))
-        traffic, other_traffic = split_traffic(story)
         cause = self.endpoints.find_interruption(story, traffic)
         is_repair = repairs.is_repair(story, effects, new_faults)
         clients = self._probe(story, new_faults, is_repair=is_repair)._replace(
@@ -103,6 +142,7 @@ class EndingBuilder:
             and is_own_outage(story.now.problems.stored.moment, traffic, milestones)
         ):
             clients = clients._replace(has_outage=True)
+        clients = _demote_old_blocks(story, effects, clients)
         change = add_drain_facts(story, find_change(story, repeated))
         has_recovered = traffic and not (traffic.failing_share or traffic.has_stopped)
         if action and traffic and traffic.failed and has_recovered and change.rank is Rank.CHANGE:
@@ -117,7 +157,8 @@ class EndingBuilder:
         ending = ending._replace(stalls=list_stalls(story, clients, has_failed=has_failed))
         if story.now.problems.has_api:
             ending = ending._replace(homes=find_homes(story.now.problems.stored.moment))
-        ending = ending._replace(missed=repairs.find_missed_repair(story, ending))
+        ending = ending._replace(concerns=standing.list_concerns(story))
+        ending = ending._replace(missed=standing.find_missed_repair(story, ending))
         ending = ending._replace(clues=find_clues(story, ending.missed or ending.headline))
         ending = ending._replace(clues=_find_internal_error(story, ending) or ending.clues)
         ending = ending._replace(other_clues=find_other_clues(story, ending))
@@ -127,9 +168,10 @@ class EndingBuilder:
             first_repair=repairs.find_first_repair(story, ending),
             replaces_partition=components.has_replaced_partition(story),
         )
-        if miss := find_ending_miss(story, ending):
+        if miss := find_ending_miss(story, ending) or standing.find_link(story, ending):
             mend = find_mend(story.now.problems, miss)
             ending = ending._replace(miss=miss, mend=mend and self._try_mend(cluster, mend))
+        ending = ending._replace(standing=standing.choose_standing(story, ending))
         return ending._replace(has_remedy=self._try_remedy(cluster, ending))
 
     def _probe(self, story: Comparison, new_faults: list[Problem], *, is_repair: bool) -> Clients:

@@ -12,19 +12,16 @@ after it is solved. A copy from `c.save` opens as an ordinary cluster.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-
 from kubelab.api.helpers.links.record import Grade, Link, Miss
 from kubelab.api.objects import Obj, get, name_of, namespace_of
 from kubelab.explain import forks
 from kubelab.explain.endings.comparison import Comparison
 from kubelab.explain.endings.record import Connection, Ending, Fact, Fate, Finding, Rank
 from kubelab.explain.health import clues, doubts
-from kubelab.explain.health.inference import is_active, is_ready
+from kubelab.explain.health.inference import is_active
 from kubelab.explain.health.links.access import find_access_miss
 from kubelab.explain.health.links.requests import find_route_miss
 from kubelab.explain.health.links.walk import can_tell, find_miss
-from kubelab.explain.health.links.wording import describe_miss
 from kubelab.explain.health.problems import IN_PROGRAM, Problem
 from kubelab.explain.health.routes import ROUTING_KINDS
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
@@ -59,9 +56,6 @@ def find_clues(story: Comparison, headline: Finding) -> tuple[Fact, ...]:
     # A StatefulSet's serviceName cannot change, so it is told only once.
     if app and (app.subject.kind == "DaemonSet" or app.subject not in story.before.apps):
         texts += doubts.iter_workload_doubts(problems, app.obj)
-    for service in dict.fromkeys([subject, *story.writes]):
-        if service and service.kind == "Service":
-            texts += _iter_service_doubts(story, service)
     return tuple(_name_first(texts))
 
 
@@ -94,14 +88,11 @@ def find_other_clues(story: Comparison, ending: Ending) -> tuple[tuple[Subject, 
     return tuple(
         (effect.subject, fact)
         for effect in others[:MAX_OTHER_APPS]
-        for fact in (_list_miss_facts(story, effect) or find_clues(story, effect))[:1]
+        # The checkup gives the broken link of each app that has one.
+        if not any(one.miss and effect.subject in one.about for one in ending.concerns)
+        for fact in find_clues(story, effect)[:1]
         if fact not in ending.clues
     )
-
-
-def _list_miss_facts(story: Comparison, finding: Finding) -> tuple[Fact, ...]:
-    miss = find_miss(story.now.problems, finding.problem)
-    return tuple(_name_first([describe_miss(miss)] if miss else []))
 
 
 def _name_first(texts: list[str]) -> list[Fact]:
@@ -194,17 +185,3 @@ def _explain_request(story: Comparison, pod: Obj, root: Problem) -> str:
         denial = find_problem(story.now.problems, result, root.subject).root
         return f"The request times out, because {denial.brief}. {verdict.why}"
     return verdict.text
-
-
-def _iter_service_doubts(story: Comparison, subject: Subject) -> Iterator[str]:
-    service = story.now.find(subject)
-    if not (service and get(service, "spec", "selector")):
-        return
-    pods = list(filter(is_ready, story.now.problems.stored.list_pods(service)))
-    yield from doubts.iter_unknown_port_names(service, pods)
-    for pod in pods[:1]:
-        yield from doubts.describe_unmapped_ports(service, pod).values()
-        for port in get(service, "spec", "ports") or ():
-            if target := doubts.find_target_port(port, pod):
-                yield from doubts.iter_loopback_servers(story.cluster, pod, target)
-    yield from doubts.iter_unserved_nodes(story.now.problems, service, pods)

@@ -9,6 +9,8 @@ from typing import TYPE_CHECKING, NamedTuple
 from kubelab.addons.autoscaler.findings import Cause
 from kubelab.api.helpers.links.record import Miss
 from kubelab.api.objects import Obj
+from kubelab.explain.checkup.record import Concern
+from kubelab.explain.health.clues import EXITS
 from kubelab.explain.health.links.mends import Mend
 from kubelab.explain.health.problems import Problem, RootCause
 from kubelab.explain.records.namesakes import Homes
@@ -31,6 +33,10 @@ MISROUTED = (
 POLICY_INPUTS = ("NetworkPolicy", "Pod", "Namespace")
 # An app that falls short for these reasons is not stuck.
 HARMLESS = (Reason.PAUSED, Reason.RETRY_DUE)
+# The results in which data is lost for good. No summary of many apps takes their place.
+LOSSES = ("disk deleted", "disks deleted")
+# The results in which data has come to no harm. They explain no failure, and end none.
+KEPT = ("files found", "claim stays", "claims stay", "disk retained", "disks retained")
 
 
 class Rank(IntEnum):
@@ -181,6 +187,7 @@ class Traffic(NamedTuple):
         is_new: Whether a load fails that did not fail just before the story.
         targets: Where requests fail now, or else where they have failed, or else where they go.
         spared_targets: The targets of the other running loads.
+        outage_ns: The time from the first of the `failed` requests to the last.
     """
 
     failed: int
@@ -192,6 +199,7 @@ class Traffic(NamedTuple):
     is_new: bool = False
     targets: tuple[str, ...] = ()
     spared_targets: tuple[str, ...] = ()
+    outage_ns: int = 0
 
 
 class Clients(NamedTuple):
@@ -252,6 +260,26 @@ class NodeScaling(NamedTuple):
     now_ns: int
 
 
+class Role(IntEnum):
+    """What a finding of the checkup is to an ending, beginning with the most needed."""
+
+    # It is why the story's requests fail.
+    CAUSE = auto()
+    # It concerns what the action was aimed at.
+    TOUCHED = auto()
+    # The same, but the headline has a cause of its own.
+    BESIDE = auto()
+    # It concerns another app, and takes only a sentence that would stay empty.
+    ELSEWHERE = auto()
+
+
+class Standing(NamedTuple):
+    """A finding of the checkup that an ending may add to its sentences."""
+
+    concern: Concern
+    role: Role
+
+
 Finding = Change | Effect | Connection
 
 
@@ -276,6 +304,8 @@ class Ending(NamedTuple):
         miss: The broken link behind the headline. A task's endings have none.
         mend: The remedy for that link, if it is likely to be a slip.
         node_scaling: Why the node groups stay as they are. A task's endings do not say.
+        concerns: What the checkup finds now, whatever the action was. A task's endings have none.
+        standing: Those of them that no other sentence tells. The first that is news gets one.
     """
 
     change: Change
@@ -298,6 +328,8 @@ class Ending(NamedTuple):
     miss: Miss | None = None
     mend: Mend | None = None
     node_scaling: NodeScaling | None = None
+    concerns: tuple[Concern, ...] = ()
+    standing: tuple[Standing, ...] = ()
 
     @property
     def headline(self) -> Finding:
@@ -332,6 +364,12 @@ class Ending(NamedTuple):
         """The root cause of the headline's problem, as `diagnose` gives it for `subject`."""
         problem = self.headline.problem
         return problem.root_cause if problem else None
+
+    @property
+    def is_symptom(self) -> bool:
+        """Whether the root is an exit or a failing probe, with a setting or request behind it."""
+        reasons = *EXITS, Reason.PROBE_FAILS, Reason.PROBE_ERROR
+        return self.root_cause is not None and self.root_cause.reason in reasons
 
     @property
     def is_failure(self) -> bool:

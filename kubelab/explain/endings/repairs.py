@@ -14,19 +14,9 @@ from kubelab.explain.endings.record import Effect, EffectKind, Ending, Fact, Sta
 from kubelab.explain.endings.remedies import REPAIRS
 from kubelab.explain.endings.stalls import find_blocker
 from kubelab.explain.health.faults import find_slow_disk, name_component
-from kubelab.explain.health.links.walk import find_miss
 from kubelab.explain.health.problems import Problem, Problems, build_problem
-from kubelab.explain.past import split_name
 from kubelab.explain.traffic.probes import DNS_SERVICE
 from kubelab.sim.records.reason_names import Reason
-from kubelab.sim.records.reasons import Subject
-
-AWAITED_KINDS: dict[str, str] = {
-    Reason.NO_VOLUME: "PersistentVolume",
-    Reason.NO_CLASS: "StorageClass",
-}
-# The field of a node that each filter reads.
-NODE_FIELDS = {"NodeAffinity": "labels", "TaintToleration": "spec.taints"}
 
 
 def is_repair(story: Comparison, effects: Sequence[Effect], new_faults: Sequence[Problem]) -> bool:
@@ -40,35 +30,6 @@ def is_repair(story: Comparison, effects: Sequence[Effect], new_faults: Sequence
     # A fault that has only grown counts as one that has ended and a new one.
     has_ended = not new_faults and any(one.kind is EffectKind.REPAIRED for one in effects)
     return story.undoes_fault or has_ended
-
-
-def find_missed_repair(story: Comparison, ending: Ending) -> Effect | None:
-    """Return an app that stays stuck after a write of the kind of object that it waits for."""
-    if ending.hides_causes or ending.headline is not ending.change or ending.change.problem:
-        return None
-    for subject, app in story.now.apps.items():
-        problem = app.problem
-        if problem and problem.is_lasting and story.find_earlier_problem(subject):
-            if any(_could_help(story, problem, one) for one in story.writes):
-                return Effect(EffectKind.BROKEN, subject, problem=problem)
-    return None
-
-
-def _could_help(story: Comparison, problem: Problem, written: Subject) -> bool:
-    root, obj = problem.root, story.now.find(written)
-    if obj is None:
-        return False
-    if root.reason == Reason.UNSCHEDULABLE and written.kind == "Node":
-        plugins = root.hold.values.get("plugins", ()) if root.hold else ()
-        fields = tuple(NODE_FIELDS[one] for one in plugins if one in NODE_FIELDS)
-        return any(path.startswith(fields) for path in story.list_fields(written))
-    if root.reason == Reason.MISSING and written.kind == root.subject.kind:
-        # Either the name or the namespace may be wrong.
-        pairs = zip(split_name(written.key), split_name(root.subject.key), strict=True)
-        return any(one == other for one, other in pairs)
-    if (miss := find_miss(story.now.problems, problem)) and miss.found.obj == obj:
-        return True
-    return AWAITED_KINDS.get(root.reason) == written.kind
 
 
 def find_api_failure(story: Comparison, *, is_repair: bool) -> Stall | None:

@@ -89,6 +89,7 @@ TEXTS = {
     "stored": "Your change to {names} is stored",
     "only stored": "Your change to {names} is stored, and no pod changed",
     "deleted": "{kind} {name} is deleted, and no pod changed",
+    "service deleted": "{service} is deleted",
     "marked": "{kind} {name} is marked for deletion, but still exists",
     "key expired": "{names} {names:was|were} stored, and deleted when {names:its|their} lease "
     "expired",

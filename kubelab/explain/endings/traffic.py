@@ -19,7 +19,7 @@ from kubelab.explain.records.load_counts import RECENT_SECONDS, list_later_chang
 from kubelab.explain.traffic.loads import find_target
 from kubelab.explain.traffic.packets import find_service
 from kubelab.explain.traffic.probes import DNS_SERVICE
-from kubelab.sim.kernel import Event
+from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.records.reasons import Subject
 
 if TYPE_CHECKING:
@@ -37,6 +37,8 @@ class LoadResult(NamedTuple):
     failures: Counter[FailureOrigin]
     was_failing: bool
     is_running: bool
+    # The seconds of the cluster's clock in which the first and the last of the failures ended.
+    span: tuple[float, ...] = ()
 
     @property
     def is_steady(self) -> bool:
@@ -86,6 +88,7 @@ def _iter_results(cluster: ClusterLike, start: int, end: int) -> Iterator[LoadRe
         while any(one.errors for one in seconds[max(onset - RECENT_SECONDS, 0) : onset]):
             onset -= 1
         service, target = find_target(cluster.at(event=end), load.spec)
+        times = [one.time for one in seconds[onset:last] if one.failures]
         yield LoadResult(
             load.name,
             service,
@@ -95,6 +98,7 @@ def _iter_results(cluster: ClusterLike, start: int, end: int) -> Iterator[LoadRe
             failures=load.recorder.count_origins(seconds[onset:last]),
             was_failing=onset < first,
             is_running=load.is_running,
+            span=(*times[:1], *times[-1:]),
         )
 
 
@@ -109,6 +113,7 @@ def _sum_up(results: list[LoadResult]) -> Traffic | None:
     targets = _list_targets(failing or [one for one in results if one.failures] or running)
     requests = sum(one.requests for one in running if one.target in targets)
     is_total = all(one.errors.total() >= one.requests for one in failing)
+    times = [time for one in results for time in one.span]
     return Traffic(
         failed=failures.total(),
         failing_share=errors.total() / max(requests, 1),
@@ -119,6 +124,7 @@ def _sum_up(results: list[LoadResult]) -> Traffic | None:
         is_new=any(not one.was_failing for one in failing),
         targets=targets,
         spared_targets=_list_targets([one for one in running if one.target not in targets]),
+        outage_ns=round(max(times) - min(times) + 1) * SECOND if times else 0,
     )
 
 

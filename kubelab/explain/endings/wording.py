@@ -11,9 +11,11 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.links.record import Grade, Miss
 from kubelab.explain.apps.node_groups import IN_USE, describe_kept_node, describe_no_scale_up
 from kubelab.explain.captions import Caption
+from kubelab.explain.checkup.record import Concern, Harm
 from kubelab.explain.endings.comparison import is_system
 from kubelab.explain.endings.components import PODS_SPARED, find_etcd_state
 from kubelab.explain.endings.record import (
+    LOSSES,
     MISROUTED,
     Connection,
     Effect,
@@ -23,12 +25,12 @@ from kubelab.explain.endings.record import (
     Fate,
     Rank,
     Reach,
+    Role,
     Stall,
     Traffic,
 )
 from kubelab.explain.endings.texts import CAUSES, TEXTS
 from kubelab.explain.endings.traffic import measure_traffic
-from kubelab.explain.health.clues import EXITS
 from kubelab.explain.health.faults import COMPONENT
 from kubelab.explain.health.links.wording import is_told, write_sentence
 from kubelab.explain.health.problems import Problem
@@ -59,7 +61,7 @@ DONE, SETTLED, STUCK, FAILING, FAILED = "Done", "Settled", "Stuck", "Failing", "
 # The space for the headline and the rest together, in the smallest type.
 MAX_LENGTH = 300
 MAX_SENTENCES, MAX_ERROR_WORDS = 2, 25
-MAX_ERROR_PARTS, MAX_SYMPTOM_LENGTH = 2, 90
+MAX_ERROR_PARTS, MAX_SYMPTOM_LENGTH, MAX_STANDING_LENGTH = 2, 90, 130
 # More apps than this are summed up in one sentence.
 MAX_LISTED = 2
 # The links of a chain that add nothing between the symptom and the root cause.
@@ -100,9 +102,16 @@ class Need(IntEnum):
     PROBLEM = auto()
     TRAFFIC = auto()
     DETAIL = auto()
+    ELSEWHERE = auto()
 
 
 Sentence = tuple[Need, str]
+STANDING_NEEDS = {
+    Role.CAUSE: Need.ROOT,
+    Role.TOUCHED: Need.SETTING,
+    Role.BESIDE: Need.UNREPAIRED,
+    Role.ELSEWHERE: Need.ELSEWHERE,
+}
 
 
 def write_label(ending: Ending, *, is_waiting: bool) -> str:
@@ -147,7 +156,7 @@ def describe_cause(ending: Ending) -> str:
     if ending.clients.lost and not (causes or ending.is_failure):
         # The headline has only the lost connection or the change behind it, so add the other.
         causes = sorted(sentences, key=lambda one: one[0])[:1]
-    if ending.clues or ending.miss:
+    if ending.clues or ending.miss or ending.standing:
         return _fit_sentences(causes, MAX_REASON_LENGTH)
     return shorten_note(causes[0][1], MAX_REASON_LENGTH) if causes else ""
 
@@ -163,10 +172,13 @@ def list_evidence(ending: Ending) -> list[str]:
 def list_details(ending: Ending) -> list[str]:
     """Return what did not fit, the problems that the action found, and what was not tested."""
     shown = write_ending(ending).text
-    texts = [text for _, text in _list_sentences(ending)[1] + list(_iter_clients(ending))]
+    # The findings of the checkup follow in full.
+    own = _list_sentences(ending._replace(standing=()))[1]
+    texts = [text for _, text in (*own, *_iter_clients(ending))]
     for app, clue in ending.other_clues:
         texts.append(f"As for {name_app(app, ending.homes)}, {to_lower(describe_fact(clue))}")
     texts += [one.text for one in _list_other_problems(ending, *ending.earlier)]
+    texts += [one for one in _iter_concern_details(ending) if one[1:] not in shown]
     called = [one for one in ending.clients.connections if one.has_called]
     if failing := [one for one in called if one.problem and not one.is_news]:
         texts.append(_describe_connections(failing[0], failing))
@@ -187,11 +199,13 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
         title, cause = ending.preemption.describe(), headline
     if ending.leads_with_outage and (traffic := ending.clients.traffic):
         title, cause = describe_requests(traffic).rstrip("."), headline
+        if _is_beside_outage(ending):
+            cause, details = "", [(Need.DETAIL, headline)]
     if ending.missed and (stuck := ending.missed.problem):
         app = name_app(ending.missed.subject, ending.homes)
         details.insert(0, (Need.ROOT, explain(stuck, f"{app} is still stuck")))
     cause = _leave_room_for_origin(ending, cause)
-    need = Need.CAUSE if _is_symptom(ending) else Need.ROOT
+    need = Need.CAUSE if ending.is_symptom else Need.ROOT
     if any(one.values.keys() & {"is_recorded", "is_limit"} for one in ending.clues):
         # A recorded cause and the log say more than an exit code or the kubelet's error.
         need = Need.QUOTATION
@@ -227,7 +241,73 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
     passages = [(need, join_sentences([text])) for need, text in parts if text]
     passages = [one for one in passages if one[1] != join_sentences([title])]
     sentences = [(need, one) for need, text in passages for one in SENTENCE_END.split(text)]
-    return to_upper(title), _add_miss(ending.miss, title, sentences)
+    sentences = _add_miss(ending.miss, title, sentences)
+    return to_upper(title), _add_standing(ending, title, sentences)
+
+
+def _is_beside_outage(ending: Ending) -> bool:
+    """Check for an app's result that has nothing to do with why requests fail."""
+    headline = ending.headline
+    if not isinstance(headline, Effect) or headline.rank not in (Rank.APP, Rank.DECIDER):
+        return False
+    if headline.kind is EffectKind.GONE or headline.facts[0].name in LOSSES:
+        return False
+    loads = [one for one in ending.concerns if one.harm is Harm.REQUESTS_FAIL]
+    if roots := [part for one in loads for part in one.merged]:
+        return all(ending.subject not in one.about for one in roots)
+    return bool(loads and _list_removals(ending))
+
+
+def _list_removals(ending: Ending) -> list[Fact]:
+    """Return the Service or the permission that the action has taken away, beside its result."""
+    change = ending.change
+    if ending.headline is change or ending.hides_causes:
+        return []
+    if change.facts and change.facts[0].name == "may no longer":
+        return [change.facts[0]]
+    called = {one.subject for one in ending.clients.connections if one.has_called}
+    return [
+        Fact("service deleted", {"service": one.subject})
+        for one in ending.effects
+        if one.kind is EffectKind.GONE and one.subject.kind == "Service"
+        if one.subject in change.written and (one.subject in called or ending.clients.has_outage)
+    ][:1]
+
+
+def _add_standing(ending: Ending, title: str, sentences: list[Sentence]) -> list[Sentence]:
+    """Add the first finding of the checkup that the sentences which fit do not tell."""
+    room = min(MAX_LENGTH - len(title), MAX_REASON_LENGTH)
+    shown = f"{title} {_fit_sentences(sentences, room)}"
+    for concern, role in ending.standing:
+        if _is_shown(concern, shown):
+            continue
+        # The traffic's own sentence has the share of the requests that fail.
+        lead = concern.merged[0] if role is Role.CAUSE and concern.merged else concern
+        text = lead.statement
+        if concern.miss or (role is Role.CAUSE and len(text) > MAX_STANDING_LENGTH):
+            text = concern.cause
+        text = f"Also, {text}" if role >= Role.BESIDE else text
+        sentence = STANDING_NEEDS[role], join_sentences([text])
+        return [sentence, *sentences] if role is Role.CAUSE else [*sentences, sentence]
+    return sentences
+
+
+def _is_shown(concern: Concern, text: str) -> bool:
+    if concern.miss:
+        return is_told(concern.miss, text)
+    # A sentence may begin with the cause, or add the default namespace to a name.
+    return concern.cause[1:].replace("default/", "") in text.replace("default/", "")
+
+
+def _iter_concern_details(ending: Ending) -> Iterator[str]:
+    """Yield what the checkup adds to the problems that statuses and faults show."""
+    for concern in (one for one in ending.concerns if not one.is_quiet):
+        if concern.problem is None and concern.harm is not Harm.REQUESTS_FAIL:
+            yield concern.statement
+        elif concern.problem and concern.problem.reason == Reason.DEAD_ROUTE:
+            yield concern.statement
+        if concern.miss:
+            yield concern.cause
 
 
 def _add_miss(miss: Miss | None, title: str, sentences: list[Sentence]) -> list[Sentence]:
@@ -257,15 +337,6 @@ def _leave_room_for_origin(ending: Ending, error: str) -> str:
     # The name of a pod that was never created says the least.
     error = re.sub(r': Pod "[^"]*" is invalid', "", error)
     return shorten_error(error, max(room, MAX_SYMPTOM_LENGTH))
-
-
-def _is_symptom(ending: Ending) -> bool:
-    """Check for an exit or a failing probe, whose cause is the setting or request behind it."""
-    return ending.root_cause is not None and ending.root_cause.reason in (
-        *EXITS,
-        Reason.PROBE_FAILS,
-        Reason.PROBE_ERROR,
-    )
 
 
 def _iter_clues(ending: Ending) -> Iterator[Sentence]:
@@ -461,6 +532,8 @@ def _iter_results(ending: Ending) -> Iterator[Sentence]:
         # A lost connection already says that the request has failed.
         if not (change.is_failed_request and isinstance(headline, Connection) and headline.problem):
             yield Need.OUTAGE, describe_fact(change.facts[0]._replace(name="earlier response"))
+    for fact in _list_removals(ending):
+        yield Need.CAUSE if ending.leads_with_outage else Need.OUTAGE, describe_fact(fact)
     # Work on a node is judged by how its apps have fared.
     is_about_node = headline.subject is not None and headline.subject.kind == "Node"
     usual = Need.WORK if is_about_node and headline.rank is Rank.DECIDER else Need.DETAIL
@@ -474,6 +547,7 @@ def _iter_results(ending: Ending) -> Iterator[Sentence]:
     for one in ending.effects:
         if one.kind is EffectKind.DECIDER and one is not headline:
             need = Need.DETAIL if headline.problem and one.rank is Rank.ASIDE else Need.PROBLEM
+            need = Need.UNREPAIRED if one.facts[0].name in LOSSES else need
             yield need, describe_fact(one.facts[0], one.subject, ending.homes)
         if one is headline or one.rank <= Rank.APP:
             continue
@@ -561,7 +635,7 @@ def _iter_clients(ending: Ending) -> Iterator[Sentence]:
         is_elsewhere = traffic.origin.is_indirect and not isinstance(headline, Connection)
         is_told = headline.problem is not None and not is_elsewhere
         # Beside the deciding setting, failing requests matter more than the symptom in between.
-        beside = Need.SETTING if _is_symptom(ending) else Need.ROOT
+        beside = Need.SETTING if ending.is_symptom else Need.ROOT
         need = beside if any(one.name == "setting" for one in ending.clues) else Need.OUTAGE
         yield need, describe_requests(traffic, "" if is_told else traffic.origin.reason)
         return
@@ -635,7 +709,8 @@ def describe_requests(traffic: Traffic, error: str = "") -> str:
     if traffic.has_stopped:
         return f"{format_count(traffic.failed, 'request')} to {targets} failed."
     if traffic.failed:
-        return f"Requests to {targets} succeed again, after {traffic.failed:,} failed."
+        length = format_duration(traffic.outage_ns, exact_below=120)
+        return f"Requests to {targets} succeed again, after {traffic.failed:,} failed in {length}."
     return f"All requests to {targets} succeed."
 
 

@@ -340,6 +340,12 @@ def find_last_denial(cluster: ClusterLike, user: str, until: int) -> Event | Non
     return cluster.trace[number - 1] if number else None
 
 
+def list_last_denials(cluster: ClusterLike, until: int) -> list[Event]:
+    """Return that request for each user who has been refused."""
+    users = index_of(cluster, "denials", _get_denied_user).ids
+    return list(filter(None, (find_last_denial(cluster, user, until) for user in users)))
+
+
 def _get_denied_user(event: Event) -> str:
     is_denied = event.detail.get("refused_in") == Stage.AUTHORIZATION
     return str(event.detail.get("user", "")) if is_denied else ""

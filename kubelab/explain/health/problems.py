@@ -673,6 +673,8 @@ class Problems:
             if own := self.static_pod_problems.get(settings.get_pod_component(obj)):
                 return own
         problem = self._find_symptom(obj)
+        if problem and problem.reason in PODLESS and not (problem.cause or self.hides_causes):
+            return self._explain_podless(obj, problem)
         if (
             problem
             and problem.reason == Reason.RESTARTS
@@ -732,6 +734,20 @@ class Problems:
             if cause and state.reason in PODLESS and not self._awaits_pods(obj):
                 cause = None
         return _from_state(subject, state, cause)
+
+    def _explain_podless(self, service: Obj, problem: Problem) -> Problem:
+        """Continue a Service's lack of pods to the workload that should have made them."""
+        workload = inference.find_selected_workload(self.stored, service)
+        if workload is None:
+            return problem
+        if (cause := self.find_for(workload)) and cause.is_lasting:
+            return _from_state(problem.subject, Inference(Reason.NO_ENDPOINTS), cause)
+        if get(workload, "spec", "replicas") != 0:
+            return problem
+        brief = f"{name_subject(get_subject(workload))} is scaled to 0"
+        text = f"{problem.state or problem.text}, because {brief}"
+        values = {**problem.values, "workload": get_subject(workload)}
+        return problem._replace(text=text, brief=brief, values=values)
 
     def _awaits_pods(self, service: Obj) -> bool:
         """Check whether a running controller manager would create pods that a Service selects."""

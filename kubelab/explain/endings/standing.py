@@ -1,0 +1,153 @@
+"""Choose the findings of the checkup that an ending tells, whatever its action was.
+
+The rest of an ending compares two moments, and so would forget a cause with the next command.
+"""
+
+from __future__ import annotations
+
+from kubelab.api.helpers.links.record import Miss
+from kubelab.explain.apps.relations import Relations
+from kubelab.explain.checkup.findings import run_checkup
+from kubelab.explain.checkup.record import Concern, Harm, identify_root
+from kubelab.explain.endings.comparison import Comparison
+from kubelab.explain.endings.record import Effect, EffectKind, Ending, Role, Standing
+from kubelab.explain.health.links.wording import describe_miss
+from kubelab.explain.health.problems import PODLESS, Problem
+from kubelab.explain.traffic.own_requests import identify_call
+from kubelab.explain.traffic.packets import shorten
+from kubelab.sim.records.reason_names import Reason
+from kubelab.sim.records.reasons import Subject
+
+# The kind of object with which a user may try to end each of these problems.
+AWAITED_KINDS: dict[str, str] = {
+    Reason.NO_VOLUME: "PersistentVolume",
+    Reason.NO_MATCH: "PersistentVolume",
+    Reason.NO_CLASS: "StorageClass",
+    Reason.UNSCHEDULABLE: "Node",
+}
+
+
+def list_concerns(story: Comparison) -> tuple[Concern, ...]:
+    """Return the lasting findings. In a task, the learner has to find them."""
+    problems = story.now.problems
+    if problems.hides_causes or not problems.has_api or problems.outages.unstarted:
+        return ()
+    return tuple(one for one in run_checkup(problems) if not one.problem or one.problem.is_lasting)
+
+
+def find_missed_repair(story: Comparison, ending: Ending) -> Effect | None:
+    """Return an app that stays stuck after a write that may have been meant to help it."""
+    if ending.headline is not ending.change or ending.change.problem:
+        return None
+    for part in (one for concern in ending.concerns for one in concern.parts):
+        app = story.now.apps.get(part.key.app)
+        if app and app.problem and part.harm is Harm.DOWN and not part.is_quiet:
+            root = app.problem.root
+            kind = root.subject.kind if root.reason == Reason.MISSING else ""
+            kind = AWAITED_KINDS.get(root.reason, kind)
+            is_aimed = any(one in part.about or one.kind == kind for one in story.writes)
+            if is_aimed and story.find_earlier_problem(app.subject):
+                return Effect(EffectKind.BROKEN, app.subject, problem=app.problem)
+    return None
+
+
+def find_link(story: Comparison, ending: Ending) -> Miss | None:
+    """Return the broken link of the Service at which the user's request or load has failed."""
+    misses = [one for one in ending.concerns if one.miss]
+    if misses and ending.change.is_failed_request:
+        touched = _list_touched(story, ending)
+        misses = [one for one in misses if one.harm is Harm.UNREACHABLE and one.subject in touched]
+    else:
+        misses = [one for one in misses if ending.leads_with_outage and _is_in_traffic(ending, one)]
+    return next((one.miss for one in misses), None)
+
+
+def choose_standing(story: Comparison, ending: Ending) -> tuple[Standing, ...]:
+    """Return the findings that the ending's other sentences leave out, the most needed first."""
+    if not ending.concerns:
+        return ()
+    touched, problem = _list_touched(story, ending), (ending.missed or ending.headline).problem
+    stored = story.now.problems.stored
+    told = {identify_root(stored, one) for one in _list_told_problems(ending)}
+    is_explained = problem is not None and not _leaves_cause_open(ending, problem)
+    chosen = []
+    for concern in ending.concerns:
+        if concern.miss and ending.miss and concern.cause == describe_miss(ending.miss):
+            continue
+        is_own_load = _is_in_traffic(ending, concern)
+        if concern.problem and identify_root(stored, concern.problem) in told:
+            # The ending has this problem, but its broken link only if that is the headline's.
+            if concern.miss and not concern.is_quiet and ending.miss is None:
+                chosen.append(Standing(concern, Role.BESIDE))
+        elif is_own_load:
+            # Without a root of its own, the clients' error is all that is known.
+            if concern.miss or (concern.merged and not _follows_from_headline(ending, concern)):
+                chosen.append(Standing(concern, Role.BESIDE if is_explained else Role.CAUSE))
+        elif not touched.isdisjoint(concern.about):
+            if concern.is_quiet and not _is_asked_about(story, ending, concern):
+                continue
+            if not is_explained:
+                chosen.append(Standing(concern, Role.TOUCHED))
+            elif concern.miss and not concern.is_quiet:
+                chosen.append(Standing(concern, Role.BESIDE))
+        elif not (concern.is_quiet or ending.has_breakage or ending.change.is_failed_request):
+            # After a failure, another app's trouble would be taken for its cause.
+            chosen.append(Standing(concern, Role.ELSEWHERE))
+    return tuple(sorted(chosen, key=lambda one: one.role))
+
+
+def _list_touched(story: Comparison, ending: Ending) -> set[Subject]:
+    """Return the objects that the action, or the user's request, was aimed at."""
+    touched, request = set(story.touched), ending.change.request
+    start = story.cluster.trace[request - 1] if request else story.action
+    if start and (call := identify_call(start)):
+        pod, _, host = call.partition(" ")
+        relations = Relations(story.now.problems.stored.moment)
+        touched.update(relations.list_destinations(host, pod.partition("/")[0] or "default"))
+    return touched
+
+
+def _list_told_problems(ending: Ending) -> list[Problem]:
+    findings = ending.headline, ending.missed, ending.change, *ending.effects
+    problems = [one.problem for one in findings if one]
+    problems += [one.outage for one in (*ending.stalls, ending.api_failure) if one]
+    problems += [one.trigger for one in ending.stalls]
+    problems += [one.problem for one in ending.clients.unrepaired]
+    # A Service is expected to lose its endpoints along with its app, so no sentence says why.
+    return [
+        one for one in problems if one and (one is ending.headline.problem or not _is_idle(one))
+    ]
+
+
+def _is_idle(problem: Problem) -> bool:
+    return problem.root.reason in PODLESS
+
+
+def _follows_from_headline(ending: Ending, concern: Concern) -> bool:
+    """Check for a Service without pods, whose app the headline has just scaled down or removed."""
+    if concern.problem is None or not _is_idle(concern.problem):
+        return False
+    headline = ending.headline
+    is_gone = isinstance(headline, Effect) and headline.kind is EffectKind.GONE
+    return is_gone or headline.subject == concern.problem.root.values.get("workload")
+
+
+def _leaves_cause_open(ending: Ending, problem: Problem) -> bool:
+    """Check for a headline whose root is itself the result of some setting."""
+    return ending.is_symptom or problem.reason in (Reason.NO_NAMED_PORT, Reason.NO_RESPONSE)
+
+
+def _is_in_traffic(ending: Ending, concern: Concern) -> bool:
+    """Check for the finding of a load whose failures the ending counts."""
+    traffic, subject = ending.clients.traffic, concern.subject
+    if concern.harm is not Harm.REQUESTS_FAIL or not (traffic and traffic.failing_share):
+        return False
+    return subject.kind == "load" or shorten(subject.key) in traffic.targets
+
+
+def _is_asked_about(story: Comparison, ending: Ending, concern: Concern) -> bool:
+    """Check whether a quiet finding is news: a request has failed, or the user has just set it."""
+    if concern.harm is not Harm.UNREACHABLE:
+        return False
+    is_setting = concern.problem is None and concern.miss is None
+    return ending.change.is_failed_request or (is_setting and concern.subject in story.writes)

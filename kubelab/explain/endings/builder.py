@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.links.record import Grade
 from kubelab.explain.apps.reach import ActionReach
+from kubelab.explain.checkup.record import Concern
 from kubelab.explain.endings import components, remedies, repairs, standing
 from kubelab.explain.endings.administration import iter_administration_effects
 from kubelab.explain.endings.causes import find_clues, find_ending_miss, find_other_clues
@@ -53,15 +54,21 @@ def _find_internal_error(story: Comparison, ending: Ending) -> tuple[Fact, ...]:
 
 
 def _list_deciders(
-    story: Comparison, effects: list[Effect], traffic: Traffic | None
+    story: Comparison, effects: list[Effect], traffic: Traffic | None, concerns: Sequence[Concern]
 ) -> list[Effect]:
     """Return the effects of disks and autoscalers. Only a loss leads whatever else has happened."""
     results = [one for one in effects if one.rank is Rank.APP]
     is_crowded = len(results) > MAX_LISTED or find_preemption(story.milestones) is not None
     has_failed = traffic is not None and traffic.failed > 0
     repaired = {one.subject for one in results if one.kind is EffectKind.REPAIRED}
-    deciders = []
-    for one in (*list_data_effects(story), *iter_scaling_effects(story)):
+    disks, deciders = list_data_effects(story), []
+    if all(one.facts[0].name != "files elsewhere" for one in disks):
+        deciders += standing.iter_data_losses(story, concerns)
+    left = {one.subject for one in deciders}
+    for one in (*disks, *iter_scaling_effects(story)):
+        if one.subject in left and one.facts[0].name in (*KEPT, "empty disk"):
+            # That loss says where the data is, and that the app no longer has it.
+            continue
         name = one.facts[0].name
         is_minor = is_crowded or (name in KEPT and (has_failed or bool(repaired - {one.subject})))
         deciders.append(one._replace(rank=Rank.ASIDE) if is_minor and name not in LOSSES else one)
@@ -124,7 +131,8 @@ class EndingBuilder:
         effects += iter_administration_effects(story)
         effects += iter_idle_autoscalers(story)
         traffic, other_traffic = split_traffic(story)
-        effects += _list_deciders(story, effects, traffic)
+        concerns = standing.list_concerns(story)
+        effects += _list_deciders(story, effects, traffic, concerns)
         preemption = find_preemption(milestones) if action else None
         if not preemption:
             effects += list(iter_drain_effects(story, effects))
@@ -150,14 +158,13 @@ class EndingBuilder:
             if action.target != "load" and any(one.rank is Rank.BROKEN for one in effects):
                 # Since requests succeed now, what is still broken would be taken for the cause.
                 change = change._replace(subject=None, rank=Rank.INTERRUPTION)
-        ending = Ending(change, tuple(effects), clients, (*earlier, *old_faults))
+        ending = Ending(change, tuple(effects), clients, (*earlier, *old_faults), concerns=concerns)
         ending = ending._replace(hides_causes=story.now.problems.hides_causes)
         ending = ending._replace(preemption=preemption)
         has_failed = change.is_failed_request or bool(traffic and traffic.failing_share)
         ending = ending._replace(stalls=list_stalls(story, clients, has_failed=has_failed))
         if story.now.problems.has_api:
             ending = ending._replace(homes=find_homes(story.now.problems.stored.moment))
-        ending = ending._replace(concerns=standing.list_concerns(story))
         ending = ending._replace(missed=standing.find_missed_repair(story, ending))
         ending = ending._replace(clues=find_clues(story, ending.missed or ending.headline))
         ending = ending._replace(clues=_find_internal_error(story, ending) or ending.clues)

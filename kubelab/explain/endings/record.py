@@ -33,8 +33,8 @@ MISROUTED = (
 POLICY_INPUTS = ("NetworkPolicy", "Pod", "Namespace")
 # An app that falls short for these reasons is not stuck.
 HARMLESS = (Reason.PAUSED, Reason.RETRY_DUE)
-# The results in which data is lost for good. No summary of many apps takes their place.
-LOSSES = ("disk deleted", "disks deleted")
+# The results in which data is lost. No summary of many apps takes their place.
+LOSSES = ("data left", "disk deleted", "disks deleted")
 # The results in which data has come to no harm. They explain no failure, and end none.
 KEPT = ("files found", "claim stays", "claims stay", "disk retained", "disks retained")
 
@@ -265,9 +265,9 @@ class Role(IntEnum):
 
     # It is why the story's requests fail.
     CAUSE = auto()
-    # It concerns what the action was aimed at.
+    # It concerns the object that the action was aimed at, or the app that a request went to.
     TOUCHED = auto()
-    # The same, but the headline has a cause of its own.
+    # It concerns a neighbor of that object, or the headline has a cause of its own.
     BESIDE = auto()
     # It concerns another app, and takes only a sentence that would stay empty.
     ELSEWHERE = auto()
@@ -400,6 +400,8 @@ class Ending(NamedTuple):
         """Whether anything is wrong, even if it was intended."""
         loads = filter(None, (self.clients.traffic, self.clients.other_traffic))
         if self.earlier or self.clients.lost or any(one.failing_share for one in loads):
+            return True
+        if not all(one.is_quiet for one in self.concerns):
             return True
         called = (one for one in self.clients.connections if one.has_called)
         if any(one.problem and one.problem.reason in MISROUTED for one in called):

@@ -5,12 +5,14 @@ The rest of an ending compares two moments, and so would forget a cause with the
 
 from __future__ import annotations
 
-from kubelab.api.helpers.links.record import Miss
+from collections.abc import Iterable, Iterator
+
+from kubelab.api.helpers.links.record import Link, Miss
 from kubelab.explain.apps.relations import Relations
 from kubelab.explain.checkup.findings import run_checkup
 from kubelab.explain.checkup.record import Concern, Harm, identify_root
 from kubelab.explain.endings.comparison import Comparison
-from kubelab.explain.endings.record import Effect, EffectKind, Ending, Role, Standing
+from kubelab.explain.endings.record import Effect, EffectKind, Ending, Fact, Rank, Role, Standing
 from kubelab.explain.health.links.wording import describe_miss
 from kubelab.explain.health.problems import PODLESS, Problem
 from kubelab.explain.traffic.own_requests import identify_call
@@ -25,6 +27,7 @@ AWAITED_KINDS: dict[str, str] = {
     Reason.NO_CLASS: "StorageClass",
     Reason.UNSCHEDULABLE: "Node",
 }
+OVER = (Reason.FAILED, Reason.JOB_FAILED)
 
 
 def list_concerns(story: Comparison) -> tuple[Concern, ...]:
@@ -51,49 +54,83 @@ def find_missed_repair(story: Comparison, ending: Ending) -> Effect | None:
     return None
 
 
+def iter_data_losses(story: Comparison, concerns: Iterable[Concern]) -> Iterator[Effect]:
+    """Yield the apps whose new pods have left their data behind."""
+    changed = {app.subject for app in story.changed}
+    for one in concerns:
+        if one.harm is Harm.LOST_DATA and not one.is_quiet and one.key.app in changed:
+            fact = Fact("data left", {"text": one.statement})
+            yield Effect(EffectKind.DECIDER, one.key.app, Rank.DECIDER, (fact,))
+
+
 def find_link(story: Comparison, ending: Ending) -> Miss | None:
     """Return the broken link of the Service at which the user's request or load has failed."""
-    misses = [one for one in ending.concerns if one.miss]
-    if misses and ending.change.is_failed_request:
+    # Only the verdict on a refused connection knows whether a closed port is a slip.
+    concerns = [one for one in ending.concerns if one.miss and one.miss.link is not Link.LISTENER]
+    if concerns and ending.change.is_failed_request and ending.headline is ending.change:
         touched = _list_touched(story, ending)
-        misses = [one for one in misses if one.harm is Harm.UNREACHABLE and one.subject in touched]
+        own = [one for one in concerns if one.harm is Harm.UNREACHABLE and one.subject in touched]
     else:
-        misses = [one for one in misses if ending.leads_with_outage and _is_in_traffic(ending, one)]
-    return next((one.miss for one in misses), None)
+        own = [one for one in concerns if ending.leads_with_outage and _is_in_traffic(ending, one)]
+    return next((one.miss for one in own), None)
 
 
 def choose_standing(story: Comparison, ending: Ending) -> tuple[Standing, ...]:
     """Return the findings that the ending's other sentences leave out, the most needed first."""
     if not ending.concerns:
         return ()
-    touched, problem = _list_touched(story, ending), (ending.missed or ending.headline).problem
-    stored = story.now.problems.stored
+    touched, stored = _list_touched(story, ending), story.now.problems.stored
     told = {identify_root(stored, one) for one in _list_told_problems(ending)}
-    is_explained = problem is not None and not _leaves_cause_open(ending, problem)
     chosen = []
-    for concern in ending.concerns:
-        if concern.miss and ending.miss and concern.cause == describe_miss(ending.miss):
-            continue
-        is_own_load = _is_in_traffic(ending, concern)
+    for concern in (one for one in ending.concerns if not _is_in_headline(ending, one)):
         if concern.problem and identify_root(stored, concern.problem) in told:
-            # The ending has this problem, but its broken link only if that is the headline's.
-            if concern.miss and not concern.is_quiet and ending.miss is None:
-                chosen.append(Standing(concern, Role.BESIDE))
-        elif is_own_load:
-            # Without a root of its own, the clients' error is all that is known.
-            if concern.miss or (concern.merged and not _follows_from_headline(ending, concern)):
-                chosen.append(Standing(concern, Role.BESIDE if is_explained else Role.CAUSE))
-        elif not touched.isdisjoint(concern.about):
-            if concern.is_quiet and not _is_asked_about(story, ending, concern):
-                continue
-            if not is_explained:
-                chosen.append(Standing(concern, Role.TOUCHED))
-            elif concern.miss and not concern.is_quiet:
-                chosen.append(Standing(concern, Role.BESIDE))
-        elif not (concern.is_quiet or ending.has_breakage or ending.change.is_failed_request):
-            # After a failure, another app's trouble would be taken for its cause.
-            chosen.append(Standing(concern, Role.ELSEWHERE))
+            # Another sentence has this problem, but only the headline's comes with its link.
+            is_open = concern.miss and not concern.is_quiet and ending.miss is None
+            role = Role.BESIDE if is_open else None
+        else:
+            role = _choose_role(story, ending, concern, touched)
+        chosen += [Standing(concern, role)] if role else []
     return tuple(sorted(chosen, key=lambda one: one.role))
+
+
+def _is_in_headline(ending: Ending, concern: Concern) -> bool:
+    """Check for a finding that the ending has already put into words of its own."""
+    if concern.miss and ending.miss and concern.cause == describe_miss(ending.miss):
+        return True
+    if concern.harm is Harm.LOST_DATA:
+        own = (one for one in ending.effects if one.subject == concern.key.app and one.facts)
+        return any(one.facts[0].name in ("data left", "files elsewhere") for one in own)
+    problem = ending.headline.problem
+    is_closed = problem is not None and problem.reason == Reason.CLOSED_PORT
+    return is_closed and concern.miss is not None and ending.subject in concern.about
+
+
+def _choose_role(
+    story: Comparison, ending: Ending, concern: Concern, touched: set[Subject]
+) -> Role | None:
+    problem = (ending.missed or ending.headline).problem
+    is_explained = problem is not None and not _leaves_cause_open(ending, problem)
+    if _is_in_traffic(ending, concern):
+        # Without a root of its own, the clients' error is all that is known.
+        if concern.miss or (concern.merged and not _follows_from_headline(ending, concern)):
+            return Role.BESIDE if is_explained else Role.CAUSE
+        return None
+    if concern.is_quiet and not _is_asked_about(story, ending, concern, touched):
+        return None
+    is_direct = any(one.subject in touched for one in concern.parts)
+    related = concern.about & touched
+    if concern.subject.kind == "Service" and concern.harm is Harm.UNREACHABLE:
+        # Two Services of one app have nothing to do with each other.
+        related = frozenset(one for one in related if one.kind != "Service")
+    if is_direct or related:
+        if is_explained:
+            return Role.BESIDE if concern.miss else None
+        return Role.TOUCHED if is_direct or ending.change.request else Role.BESIDE
+    # After a failure, another app's trouble would be taken for its cause.
+    if ending.has_breakage or ending.change.is_failed_request:
+        return None
+    # A run that has failed stays listed, and would follow every later command.
+    return None if concern.problem and concern.problem.reason in OVER else Role.ELSEWHERE
 
 
 def _list_touched(story: Comparison, ending: Ending) -> set[Subject]:
@@ -145,9 +182,11 @@ def _is_in_traffic(ending: Ending, concern: Concern) -> bool:
     return subject.kind == "load" or shorten(subject.key) in traffic.targets
 
 
-def _is_asked_about(story: Comparison, ending: Ending, concern: Concern) -> bool:
+def _is_asked_about(
+    story: Comparison, ending: Ending, concern: Concern, touched: set[Subject]
+) -> bool:
     """Check whether a quiet finding is news: a request has failed, or the user has just set it."""
-    if concern.harm is not Harm.UNREACHABLE:
+    if concern.harm is not Harm.UNREACHABLE or concern.subject not in touched:
         return False
     is_setting = concern.problem is None and concern.miss is None
     return ending.change.is_failed_request or (is_setting and concern.subject in story.writes)

@@ -232,6 +232,7 @@ TEXTS = {
     # Disks and autoscalers.
     "with files": ", with {files}",
     "files lost": "{app} lost {files} when a pod's {disk} was deleted",
+    "data left": "{text}",
     "files found": "{who} found {files} on {disk}",
     "files elsewhere": "{disk} has {files} on {node}, but started empty on {to}",
     "empty disk": "{who} started with an empty disk on {disk}",

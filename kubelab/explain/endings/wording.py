@@ -94,6 +94,7 @@ class Need(IntEnum):
     UNREPAIRED = auto()
     FAULT = auto()
     OUTAGE = auto()
+    BESIDE = auto()
     UNFINISHED = auto()
     QUOTATION = auto()
     WORK = auto()
@@ -109,7 +110,7 @@ Sentence = tuple[Need, str]
 STANDING_NEEDS = {
     Role.CAUSE: Need.ROOT,
     Role.TOUCHED: Need.SETTING,
-    Role.BESIDE: Need.UNREPAIRED,
+    Role.BESIDE: Need.BESIDE,
     Role.ELSEWHERE: Need.ELSEWHERE,
 }
 
@@ -178,7 +179,7 @@ def list_details(ending: Ending) -> list[str]:
     for app, clue in ending.other_clues:
         texts.append(f"As for {name_app(app, ending.homes)}, {to_lower(describe_fact(clue))}")
     texts += [one.text for one in _list_other_problems(ending, *ending.earlier)]
-    texts += [one for one in _iter_concern_details(ending) if one[1:] not in shown]
+    texts += _iter_concern_details(ending, shown)
     called = [one for one in ending.clients.connections if one.has_called]
     if failing := [one for one in called if one.problem and not one.is_news]:
         texts.append(_describe_connections(failing[0], failing))
@@ -260,8 +261,9 @@ def _is_beside_outage(ending: Ending) -> bool:
 
 def _list_removals(ending: Ending) -> list[Fact]:
     """Return the Service or the permission that the action has taken away, beside its result."""
-    change = ending.change
-    if ending.headline is change or ending.hides_causes:
+    change, headline = ending.change, ending.headline
+    is_removal = isinstance(headline, Effect) and headline.kind is EffectKind.GONE
+    if headline is change or is_removal or ending.hides_causes:
         return []
     if change.facts and change.facts[0].name == "may no longer":
         return [change.facts[0]]
@@ -270,6 +272,7 @@ def _list_removals(ending: Ending) -> list[Fact]:
         Fact("service deleted", {"service": one.subject})
         for one in ending.effects
         if one.kind is EffectKind.GONE and one.subject.kind == "Service"
+        if one.subject != headline.subject
         if one.subject in change.written and (one.subject in called or ending.clients.has_outage)
     ][:1]
 
@@ -286,7 +289,9 @@ def _add_standing(ending: Ending, title: str, sentences: list[Sentence]) -> list
         text = lead.statement
         if concern.miss or (role is Role.CAUSE and len(text) > MAX_STANDING_LENGTH):
             text = concern.cause
-        text = f"Also, {text}" if role >= Role.BESIDE else text
+        has_failed = ending.has_breakage or ending.change.is_failed_request
+        is_cause = role is Role.CAUSE or (role is Role.TOUCHED and has_failed)
+        text = text if is_cause or concern.is_quiet else f"Also, {text}"
         sentence = STANDING_NEEDS[role], join_sentences([text])
         return [sentence, *sentences] if role is Role.CAUSE else [*sentences, sentence]
     return sentences
@@ -299,15 +304,17 @@ def _is_shown(concern: Concern, text: str) -> bool:
     return concern.cause[1:].replace("default/", "") in text.replace("default/", "")
 
 
-def _iter_concern_details(ending: Ending) -> Iterator[str]:
+def _iter_concern_details(ending: Ending, shown: str) -> Iterator[str]:
     """Yield what the checkup adds to the problems that statuses and faults show."""
     for concern in (one for one in ending.concerns if not one.is_quiet):
-        if concern.problem is None and concern.harm is not Harm.REQUESTS_FAIL:
-            yield concern.statement
-        elif concern.problem and concern.problem.reason == Reason.DEAD_ROUTE:
-            yield concern.statement
+        # The traffic has a sentence of its own, so a load adds only its root.
+        parts = concern.merged if concern.harm is Harm.REQUESTS_FAIL else (concern,)
         if concern.miss:
-            yield concern.cause
+            if not is_told(concern.miss, shown):
+                yield concern.cause
+        elif parts and not _is_shown(parts[0], shown):
+            if parts[0].problem is None or parts[0].problem.reason == Reason.DEAD_ROUTE:
+                yield parts[0].statement
 
 
 def _add_miss(miss: Miss | None, title: str, sentences: list[Sentence]) -> list[Sentence]:

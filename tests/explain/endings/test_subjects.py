@@ -48,8 +48,7 @@ def test_an_app_has_its_namespace_only_if_it_has_a_namesake(c, name, shown):
     titles = list_titles(c)
     assert titles[0] == f"You create Deployment {shown}"
     assert f"The ReplicaSet controller creates 1 new pod of {shown}" in titles
-    ending, _ = finish(c, "scale deployment web --replicas=3")
-    assert any(one.startswith(f"1 pod of {shown} is in") for one in list_details(ending))
+    assert f"Also, 1 pod of {shown} is in" in finish(c, "scale deployment web --replicas=3")[1]
 
 
 def test_a_response_from_a_namesake_has_its_namespace(c):

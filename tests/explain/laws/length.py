@@ -20,4 +20,4 @@ def check_length(cluster, chapter, shown=None):
     sentences = why.lower().rstrip(".").split(". ")
     for problem in chapter.ending.earlier:
         if problem.root_cause not in causes and problem.text.lower() in sentences:
-            yield f"an older problem belongs in Details: {why}"
+            yield f"an older problem belongs in Details, or after “Also”: {why}"

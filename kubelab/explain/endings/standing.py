@@ -12,7 +12,16 @@ from kubelab.explain.apps.relations import Relations
 from kubelab.explain.checkup.findings import run_checkup
 from kubelab.explain.checkup.record import Concern, Harm, identify_root
 from kubelab.explain.endings.comparison import Comparison
-from kubelab.explain.endings.record import Effect, EffectKind, Ending, Fact, Rank, Role, Standing
+from kubelab.explain.endings.record import (
+    Effect,
+    EffectKind,
+    Ending,
+    Fact,
+    Fate,
+    Rank,
+    Role,
+    Standing,
+)
 from kubelab.explain.health.links.wording import describe_miss
 from kubelab.explain.health.problems import PODLESS, Problem
 from kubelab.explain.traffic.own_requests import identify_call
@@ -125,9 +134,13 @@ def _choose_role(
     if is_direct or related:
         if is_explained:
             return Role.BESIDE if concern.miss else None
-        return Role.TOUCHED if is_direct or ending.change.request else Role.BESIDE
+        if ending.change.request:
+            # If an earlier change has the headline, the request's own verdict comes first.
+            return Role.TOUCHED if ending.headline is ending.change else Role.BESIDE
+        return Role.TOUCHED if is_direct else Role.BESIDE
     # After a failure, another app's trouble would be taken for its cause.
-    if ending.has_breakage or ending.change.is_failed_request:
+    change = ending.change
+    if ending.has_breakage or change.is_failed_request or change.fate is Fate.REFUSED:
         return None
     # A run that has failed stays listed, and would follow every later command.
     return None if concern.problem and concern.problem.reason in OVER else Role.ELSEWHERE

@@ -43,7 +43,7 @@ def add_agent(c):
 @pytest.mark.parametrize(("name", "shown"), [("web", "prod/web"), ("api", "api")])
 def test_an_app_has_its_namespace_only_if_it_has_a_namesake(c, name, shown):
     prepare(c, "kubectl create namespace prod")
-    ending, text = finish(c, f"-n prod create deployment {name} --image=nginx:nope")
+    _, text = finish(c, f"-n prod create deployment {name} --image=nginx:nope")
     assert text.startswith(f"{shown} is stuck")
     titles = list_titles(c)
     assert titles[0] == f"You create Deployment {shown}"

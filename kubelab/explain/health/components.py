@@ -6,44 +6,32 @@ scheduler or node, so they are not described, although the predicates still hold
 
 from __future__ import annotations
 
-from typing import NamedTuple
-
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.objects import Obj, get, labels_of, name_of
 from kubelab.control_plane.scheduler.scheduler import Scheduler
 from kubelab.explain.health.inference import is_ready
+from kubelab.explain.health.problems import Problem, Problems
 from kubelab.explain.index import index_of
 from kubelab.explain.records.outages import Outages
 from kubelab.sim.interface.plurals import format_count
 from kubelab.sim.kernel import Event
 from kubelab.sim.links import OUTSIDE, get_role
-from kubelab.sim.records.reason_names import DecisionReason
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 from kubelab.sim.records.reasons import get_reason
-
-
-class SchedulerOutage(NamedTuple):
-    """Why no scheduler can write, as words to follow "The scheduler", and for one pod."""
-
-    state: str
-    obstacle: str
 
 
 def find_scheduler_outage(
     cluster: ClusterLike, event: int, names: list[str] | None = None
-) -> SchedulerOutage | None:
+) -> Problem | None:
     """Return what keeps all the schedulers, or the named ones, from binding pods."""
     names = names or _list_schedulers(cluster)
-    outages = Outages(cluster, event)
-    running = [name for name in names if name not in outages.stopped]
-    if not names or any(map(outages.can_write, running)):
-        return None
-    if not running:
-        obstacle = "The scheduler is stopped, so the pod stays Pending until you start it."
-        return SchedulerOutage(_describe_stop(outages, names[0]), obstacle)
-    obstacle = "The API server cannot write to etcd, so the scheduler cannot bind the pod."
-    if not any(outages.list_reachable(name, outages.servers) for name in running):
-        obstacle = "The scheduler cannot reach an API server, so it cannot bind the pod."
-    return SchedulerOutage("cannot write to the API", obstacle)
+    outage = Problems(cluster, event).find_outage("scheduler", names) if names else None
+    # A Lease only delays the next leader.
+    return outage if outage and outage.reason != Reason.LEASE else None
+
+
+def _is_own_stop(outage: Problem) -> bool:
+    return outage.reason == Reason.STOPPED and get_role(outage.subject.key) == "scheduler"
 
 
 def _list_schedulers(cluster: ClusterLike) -> list[str]:
@@ -60,7 +48,10 @@ def describe_scheduler(cluster: ClusterLike, event: int, store: SnapshotLike) ->
         return ""
     waiting = sum(not get(pod, "spec", "nodeName") for pod in store.list("Pod"))
     victims = format_count(waiting, "waiting pod") if waiting else "new pods"
-    return f"The scheduler {outage.state}, so {victims} cannot get a node"
+    if _is_own_stop(outage):
+        state = _describe_stop(Outages(cluster, event), outage.subject.key)
+        return f"The scheduler {state}, so {victims} cannot get a node"
+    return f"The scheduler cannot give {victims} a node, because {outage.root.brief}"
 
 
 def is_unattended(cluster: ClusterLike, event: int, pod: Obj) -> bool:
@@ -90,7 +81,9 @@ def _find_obstacle(cluster: ClusterLike, event: int, pod: Obj) -> str:
             "Add one, or recreate the pod without spec.schedulerName."
         )
     if outage := find_scheduler_outage(cluster, event, [part.name for part in schedulers]):
-        return outage.obstacle
+        if _is_own_stop(outage):
+            return "The scheduler is stopped, so the pod stays Pending until you start it."
+        return f"The scheduler cannot bind the pod, because {outage.root.brief}."
     outages, index = Outages(cluster, event), index_of(cluster, "scheduler terms", _get_term_topic)
     for part in schedulers:
         if part.name not in outages.stopped and outages.can_write(part.name):

@@ -5,9 +5,10 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.explain.health.problems import Problems
 from kubelab.explain.index import index_of
-from kubelab.explain.records.outages import list_stopped_components
 from kubelab.sim.kernel import Event
+from kubelab.sim.records.reason_names import Reason
 
 MANAGER = "controller-manager"
 # Each controller that is created with `c.operator` runs as a separate component.
@@ -15,12 +16,18 @@ OPERATOR = "operator/"
 
 
 class Outage(NamedTuple):
-    """What keeps controllers from working. `operators` are the stopped ones of the user's."""
+    """What keeps controllers from working.
+
+    Attributes:
+        operators: The stopped ones of the user's.
+        cause: The root cause, if the controller manager runs but can do nothing.
+    """
 
     is_stopped: bool
     is_leaderless: bool
     is_api_stopped: bool
     operators: frozenset[str]
+    cause: str = ""
 
     def affects(self, actor: str) -> bool:
         if actor.startswith(OPERATOR):
@@ -29,14 +36,17 @@ class Outage(NamedTuple):
 
 
 def get_outage(cluster: ClusterLike, event: int) -> Outage:
-    down, names = list_stopped_components(cluster, event), cluster.world.components
-    servers = [name for name in names if name.startswith("apiserver-")]
-    is_stopped = MANAGER in down and all(name in down for name in names if name.startswith(MANAGER))
+    problems = Problems(cluster, event)
+    outages, outage = problems.outages, problems.find_outage(MANAGER)
+    is_stopped = outage is not None and outage.reason == Reason.STOPPED and MANAGER in outage.names
+    # A Lease only delays the next leader, and a component that never ran has not failed.
+    is_passing = outage is None or outage.reason == Reason.LEASE or bool(outages.unstarted)
     return Outage(
         is_stopped,
         not is_stopped and _has_lost_lease(cluster, event),
-        bool(servers) and down.issuperset(servers),
-        frozenset(name for name in down if name.startswith(OPERATOR)),
+        bool(outages.servers) and outages.stopped.issuperset(outages.servers),
+        frozenset(name for name in outages.stopped if name.startswith(OPERATOR)),
+        outage.root.brief if outage and not (is_stopped or is_passing) else "",
     )
 
 

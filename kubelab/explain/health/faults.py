@@ -221,12 +221,16 @@ def iter_faults(
         yield Fault(Subject("Key", key), Reason.DAMAGED, text, "Correct or delete it with etcdctl.")
     yield from _list_impairments(cluster, event)
     for node, name in list_expired_certificates(cluster, event):
-        text = f"the {name} certificate on {node} has expired"
-        yield Fault(Subject("Node", node), Reason.EXPIRED, text, values={"certificate": name})
+        yield describe_expiry(node, name)
     # The pods that stale caches keep running are part of that fault.
     for key, node in () if stale else outages.list_unlisted_pods(pods):
         text = f"pod {key.partition('/')[2]} runs on {node}, but the API does not list it there"
         yield Fault(Subject("Node", node), Reason.UNLISTED, text)
+
+
+def describe_expiry(node: str, name: str) -> Fault:
+    text = f"the {name} certificate on {node} has expired"
+    return Fault(Subject("Node", node), Reason.EXPIRED, text, values={"certificate": name})
 
 
 def list_expired_certificates(cluster: ClusterLike, event: int) -> list[tuple[str, str]]:

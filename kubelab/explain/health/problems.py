@@ -179,6 +179,14 @@ NEEDS_NETWORK = (Reason.NO_SETUP, Reason.SANDBOX)
 # A request can wait for two fsyncs, which then come close to the timeouts of the control plane.
 HARMFUL_FSYNC_SECONDS = 2
 PODLESS = (Reason.NO_MATCHING_PODS, Reason.PODS_DELETED)
+# The program that cannot work without each of kubeadm's certificates.
+CERTIFIED = {
+    "apiserver": "kube-apiserver",
+    "apiserver-etcd-client": "kube-apiserver",
+    "controller-manager": "kube-controller-manager",
+    "scheduler": "kube-scheduler",
+    "kubelet": "kubelet",
+}
 HOST_PORT, ANTI_AFFINITY = "host port", "anti-affinity rule"
 
 
@@ -429,15 +437,16 @@ class Problems:
             return _from_fault(fault, self._explain_stop(names[0]))
         return problem
 
-    def find_outage(self, role: str = "apiserver") -> Problem | None:
+    def find_outage(self, role: str = "apiserver", replicas: Sequence[str] = ()) -> Problem | None:
         """Say why the API server cannot store anything, or why a role cannot do its work.
 
         Args:
             role: `apiserver`, `scheduler`, `controller-manager` or a name such as `kubelet/node-1`.
+            replicas: The components that can do the work, if not all those of the role.
         """
         outages, names = self.outages, self.cluster.world.components
         own = [role] if "/" in role else [one for one in names if get_role(one) == role]
-        own = list(outages.voters) if role == "etcd" else own
+        own = list(replicas or (outages.voters if role == "etcd" else own))
         for group in (own, outages.voters, outages.servers):
             stopped = [name for name in group if name in outages.stopped]
             is_etcd = group is outages.voters
@@ -449,9 +458,9 @@ class Problems:
                 if not self.hides_causes and (cut := faults.describe_cut(outages, own)):
                     return _from_fault(cut)
                 return self.blame_partition(self._describe_symptom_of_cut(running[0]))
-        for fault in self.faults:
-            if fault.reason == Reason.EXPIRED and fault.values["certificate"] == "apiserver":
-                return fault
+        for group in (outages.members, outages.servers, running):
+            if group and all(name in self._expired for name in group):
+                return self._expired[group[0]]
         for group in (running, outages.servers, outages.members):
             failures = list(filter(None, map(self.settings.find_failure, group)))
             if failures and len(failures) == len(group):
@@ -464,6 +473,17 @@ class Problems:
             one for holds in self.holds.values() for one in holds if one.reason == Reason.LEASE
         )
         return next((_from_hold(one) for one in leases if one.holder in running), None)
+
+    @cached_property
+    def _expired(self) -> dict[str, Problem]:
+        """The expired certificate without which each component is of no use."""
+        expired = {}
+        for node, name in faults.list_expired_certificates(self.cluster, self.event):
+            # In a task, only kubectl's own error gives a certificate away.
+            if name in CERTIFIED and (name == "apiserver" or not self.hides_causes):
+                component = settings.get_component(CERTIFIED[name], node)
+                expired[component] = _from_fault(faults.describe_expiry(node, name))
+        return expired
 
     def blame_partition(self, symptom: str = "") -> Problem:
         """Return the partition as a root cause. A task tells only a symptom, and not the sides."""
@@ -503,7 +523,8 @@ class Problems:
                     problem = _from_hold(hold)
                 if problem is None:
                     continue
-                problem = self._add_slow_disk(self._add_setting(pod, problem))
+                problem = self._add_expiry(component, self._add_setting(pod, problem))
+                problem = self._add_slow_disk(problem)
                 # A readiness probe also fails while the API server or etcd is down.
                 is_echo = (
                     problem.root.reason == Reason.PROBE_FAILS
@@ -519,6 +540,13 @@ class Problems:
                         problem = problem._replace(cause=self._find_sync_failure(component, pod))
                     problems[component] = problem
         return problems
+
+    def _add_expiry(self, component: str, problem: Problem) -> Problem:
+        """Continue the exits of an API server to the certificate with which it calls etcd."""
+        fault = self._expired.get(component)
+        if fault and fault.values["certificate"] == "apiserver-etcd-client" and not problem.cause:
+            return problem._replace(cause=fault) if problem.reason in IN_PROGRAM else problem
+        return problem
 
     def _add_slow_disk(self, problem: Problem) -> Problem:
         """Continue the failure of a control plane pod to a disk on which its requests time out."""

@@ -51,6 +51,8 @@ def describe_outage(cluster: ClusterLike, event: int, controller: str | None) ->
     outage, own = get_outage(cluster, event), f"{OPERATOR}{controller}"
     if own in cluster.world.components:
         return f"{describe_actor(own)} is stopped" if outage.affects(own) else ""
+    if outage.cause:
+        return f"No built-in controller can work, because {outage.cause}"
     if not (outage.is_stopped or outage.is_leaderless):
         return ""
     state = "is stopped" if outage.is_stopped else "has lost its lease"

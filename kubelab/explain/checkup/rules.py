@@ -26,4 +26,6 @@ def iter_idle_rules(problems: Problems) -> Iterator[Concern]:
         else:
             text = f"{part}{name_subject(subject)} has no effect, because {rule.reason}"
         reason = format_pointer(rule.path)
-        yield build_concern(problems, Harm.IDLE_RULE, subject, reason, text, miss=rule.miss)
+        concern = build_concern(problems, Harm.IDLE_RULE, subject, reason, text, miss=rule.miss)
+        # No failure goes before it, so the two values alone would not say why they matter.
+        yield concern._replace(cause=text)

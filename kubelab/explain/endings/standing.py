@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from kubelab.api.helpers.links.record import Link, Miss
+from kubelab.api.rbac.rule_resolver import PREFIXES
 from kubelab.explain.apps.relations import Relations
 from kubelab.explain.checkup.findings import run_checkup
 from kubelab.explain.checkup.record import Concern, Harm, identify_root
@@ -36,6 +37,7 @@ AWAITED_KINDS: dict[str, str] = {
     Reason.NO_CLASS: "StorageClass",
     Reason.UNSCHEDULABLE: "Node",
 }
+ACCESS_KINDS = (*PREFIXES, "ServiceAccount")
 OVER = (Reason.FAILED, Reason.JOB_FAILED)
 
 
@@ -126,7 +128,7 @@ def _choose_role(
         return None
     if concern.is_quiet and not _is_asked_about(story, ending, concern, touched):
         return None
-    is_direct = any(one.subject in touched for one in concern.parts)
+    is_direct = any(_is_aimed_at(story, one, touched) for one in concern.parts)
     related = concern.about & touched
     if concern.subject.kind == "Service" and concern.harm is Harm.UNREACHABLE:
         # Two Services of one app have nothing to do with each other.
@@ -144,6 +146,17 @@ def _choose_role(
         return None
     # A run that has failed stays listed, and would follow every later command.
     return None if concern.problem and concern.problem.reason in OVER else Role.ELSEWHERE
+
+
+def _is_aimed_at(story: Comparison, concern: Concern, touched: set[Subject]) -> bool:
+    """Check whether the action was aimed at the very thing that a finding is about."""
+    if concern.subject in touched:
+        return True
+    # A deleted binding is no longer among the objects of a finding.
+    if concern.harm is Harm.DENIED and any(one.kind in ACCESS_KINDS for one in story.writes):
+        return True
+    # One pod only stands for an app that is slow or refused.
+    return concern.harm in (Harm.SLOW, Harm.DENIED) and concern.key.app in touched
 
 
 def _list_touched(story: Comparison, ending: Ending) -> set[Subject]:

@@ -141,7 +141,7 @@ CASES = {
         "cpu: 1000m", "cpu: 100m", Harm.SLOW, "service/api", ("instead of 1", "CPU limit of 100m")
     ),
     "cut off": Case(
-        "protocol: TCP", "protocol: SCTP", Harm.SLOW, "service/api", ("tcp://store:6379",)
+        "protocol: TCP", "protocol: SCTP", Harm.SLOW, "service/api", ("tcp://store:6379", "guard")
     ),
     "evicted": Case(
         "sizeLimit: 1Mi",

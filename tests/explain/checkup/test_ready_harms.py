@@ -6,6 +6,8 @@ from kubelab import Cluster, views
 from kubelab.explain.checkup.findings import list_keys, run_checkup
 from kubelab.explain.checkup.record import Harm
 from kubelab.explain.health.problems import Problems
+from kubelab.views.core.cursor import Cursor
+from kubelab.views.dashboard_view.attention import list_problems
 from tests.explain.checkup.ready_harms import APP, CASES, MOUNT, harm, start
 from tests.support.tiers import mark_others
 
@@ -28,6 +30,12 @@ def test_a_harm_is_found_until_it_is_repaired(name):
     (finding,) = [one for one in list_findings(c, case.harm) if not one.is_quiet]
     for phrase in case.phrases:
         assert phrase in finding.text
+
+    attention = list_problems(c, Cursor(len(c.trace), len(c.trace)))
+    assert any(finding.statement in one["text"] for one in attention)
+    ending = views.architecture(c.fork()).end().chapters[-1]
+    assert ending.label != "Done"
+    assert case.phrases[-1] in f"{ending.title}. {ending.why}"
 
     # Other pods in another fork have the same finding.
     twin = c.fork()

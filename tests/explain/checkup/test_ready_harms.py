@@ -146,6 +146,18 @@ def test_a_rule_about_an_app_that_is_not_deployed_is_no_slip():
     assert not list_findings(c)
 
 
+def test_a_preference_for_a_label_that_no_node_resembles_is_no_slip():
+    c = start()
+    c.apply("""
+        {apiVersion: v1, kind: Pod, metadata: {name: web}, spec: {
+          containers: [{name: web, image: nginx}],
+          affinity: {nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [
+            {weight: 1, preference: {matchExpressions: [{key: disk, operator: Exists}]}}]}}}}""")
+    assert not list_findings(c, Harm.IDLE_RULE)
+    c.kubectl("label node node-1 dsik=ssd")
+    assert list_findings(c, Harm.IDLE_RULE)
+
+
 @pytest.mark.parametrize(
     ("name", "sentence"),
     [

@@ -107,7 +107,9 @@ def compare_label(link: Link, demand: Demand, candidate: Labeled) -> Miss | None
     if key in labels:
         return _compare_value(link, demand, candidate)
     for other, value in labels.items():
-        if (operator == EXISTS or value in values) and _is_same_label(key, other, value):
+        # A selector that only asks for a key has no value by which to recognize another one.
+        shared = "" if operator == EXISTS else value
+        if (operator == EXISTS or value in values) and _is_same_label(key, other, shared):
             return _compare_key(link, demand, candidate, other)
     wanted = _read_value(demand, values[0] if values else "")
     found = End(candidate.obj, (*candidate.path, key), None, format_label(key, None))

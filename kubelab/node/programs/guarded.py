@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from kubelab.node.runtime.process import Process, Refuse
 from kubelab.sim.user_code.extension import Extension
-from kubelab.sim.user_code.guard import ENDLESS_LOOP
+from kubelab.sim.user_code.guard import ENDLESS_LOOP, PRINTING_LOOP
 from kubelab.sim.user_code.mistakes import Mistake
 
 
@@ -36,4 +36,4 @@ class GuardedProgram(Extension):
         else:
             process.write(f"{mistake}\n")
             process.runtime.note(raised=mistake.problem)
-        process.exit(137 if mistake.problem == ENDLESS_LOOP else 1)
+        process.exit(137 if mistake.problem in (ENDLESS_LOOP, PRINTING_LOOP) else 1)

@@ -41,3 +41,20 @@ def test_an_autoscalers_checks_and_sliders_respond(stage):
     assert bench.drag("target", "30").sentence.startswith("Preview: ") and len(c.trace) == size
     bench.press("Apply")
     assert "/30%" in c.kubectl("get hpa")
+
+
+@pytest.mark.sweep
+def test_end_in_the_load_tab_follows_a_new_rate(stage):
+    c = web(cost="20ms", limit="500m", request="500m")
+    c.kubectl("autoscale deployment web --cpu=50% --max=6")
+    c.load.start(URL, 2)
+    c.run(90)
+    view = c.show().select("HorizontalPodAutoscaler", "default/web").use("traffic")
+    bench = Bench(stage.show(view, "bench").root)
+    bench.drag("target", "30")
+    bench.press("Apply")
+    stage.root.locator("[data-input=rps]").fill("30")
+    stage.wait()
+    bench.finish()
+    assert "nothing to skip" not in stage.root.inner_text()
+    assert c.get("deployment/web")["status"]["readyReplicas"] > 2

@@ -60,3 +60,17 @@ def test_a_task_keeps_the_timing_of_its_recorded_attempts():
     c.kubectl(CREATE)
     for fork in (c.fork(), c.fork(len(c.trace) - 1)):
         assert fork.settle() and not is_running(fork)
+
+
+def test_a_mount_that_fails_for_good_settles_although_its_secret_changes():
+    c = start("volume")
+    c.kubectl("delete pod app")
+    container, _ = NEEDS["volume"]
+    volume = {"name": "v", "secret": {"secretName": "db", "items": [{"key": "no", "path": "no"}]}}
+    spec = {"containers": [{"name": "app", "image": "nginx", **container}], "volumes": [volume]}
+    c.apply({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "app"}, "spec": spec})
+    c.settle()
+    c.kubectl(CREATE)
+    assert c.settle() and not is_running(c)
+    before = c.now
+    assert c.settle() and c.now == before

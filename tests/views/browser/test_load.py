@@ -55,6 +55,8 @@ def test_end_in_the_load_tab_follows_a_new_rate(stage):
     bench.press("Apply")
     stage.root.locator("[data-input=rps]").fill("30")
     stage.wait()
+    twin = views.architecture(c.fork()).end().cluster
     bench.finish()
     assert "nothing to skip" not in stage.root.inner_text()
-    assert c.get("deployment/web")["status"]["readyReplicas"] > 2
+    sizes = [one.get("deployment/web")["spec"]["replicas"] for one in (c, twin)]
+    assert sizes[0] == sizes[1] > 2

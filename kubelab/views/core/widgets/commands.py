@@ -243,7 +243,9 @@ def _on_finish(live: LiveView, content: Content) -> None:
         outcome.finish_story(live.view)
         live.refresh()
         return
-    has_story = live.state["head"]["is_over"] or moves.can_start_over(live.view)
+    # A search's last request may find nothing left to do, although the press has had an effect.
+    is_searching = live.view.player.pending is not None
+    has_story = is_searching or live.state["head"]["is_over"] or moves.can_start_over(live.view)
     # At the end of a story, the page grays the button out instead.
     with _explaining_standstill(live.view, "" if has_story else NO_STORY):
         live.view.end()

@@ -238,6 +238,10 @@ class Story:
             self._tail = moment, self._build_tail(cluster) if self.is_latest and self.seen else None
         return [*self.outline.chapters, *filter(None, self._tail[1:])]
 
+    def forget_ending(self) -> None:
+        """Have the ending built again, because an experiment has added to what is known."""
+        self._tail = None, None
+
     def list_waits(self, cluster: ClusterLike) -> list[Wait]:
         """Return the running timers, each counted from the latest milestone."""
         pending = [

@@ -9,10 +9,12 @@ from typing import TYPE_CHECKING, NamedTuple
 from kubelab.addons.autoscaler.findings import Cause
 from kubelab.api.helpers.links.record import Miss
 from kubelab.api.objects import Obj
+from kubelab.explain.checkup.blame.suspects import Suspects
 from kubelab.explain.checkup.record import Concern
 from kubelab.explain.health.clues import EXITS
 from kubelab.explain.health.links.mends import Mend
 from kubelab.explain.health.problems import Problem, RootCause
+from kubelab.explain.readers.edits import Edit
 from kubelab.explain.records.namesakes import Homes
 from kubelab.explain.wording.preemptions import Preemption
 from kubelab.sim.records.reason_names import Reason
@@ -303,6 +305,8 @@ class Ending(NamedTuple):
         missed: The earlier problem of an app that the action may have been meant to end.
         miss: The broken link behind the headline. A task's endings have none.
         mend: The remedy for that link, if it is likely to be a slip.
+        edits: What the action has changed. A task's endings have none.
+        suspects: What has changed since a harmed app last worked. A task's endings have none.
         node_scaling: Why the node groups stay as they are. A task's endings do not say.
         concerns: What the checkup finds now, whatever the action was. A task's endings have none.
         standing: Those of them that no other sentence tells. The first that is news gets one.
@@ -328,6 +332,8 @@ class Ending(NamedTuple):
     miss: Miss | None = None
     mend: Mend | None = None
     node_scaling: NodeScaling | None = None
+    edits: tuple[Edit, ...] = ()
+    suspects: Suspects | None = None
     concerns: tuple[Concern, ...] = ()
     standing: tuple[Standing, ...] = ()
 

@@ -11,6 +11,8 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.links.record import Grade, Miss
 from kubelab.explain.apps.node_groups import IN_USE, describe_kept_node, describe_no_scale_up
 from kubelab.explain.captions import Caption
+from kubelab.explain.checkup.blame.suspects import Verdict
+from kubelab.explain.checkup.blame.wording import EVIDENCE, are_told, describe_suspects, is_linked
 from kubelab.explain.checkup.record import Concern, Harm
 from kubelab.explain.endings.comparison import is_system
 from kubelab.explain.endings.components import PODS_SPARED, find_etcd_state
@@ -35,6 +37,7 @@ from kubelab.explain.health.faults import COMPONENT
 from kubelab.explain.health.links.wording import is_told, write_sentence
 from kubelab.explain.health.problems import Problem
 from kubelab.explain.health.summary import explain
+from kubelab.explain.readers.edits import Origin
 from kubelab.explain.readers.milestones import Milestone
 from kubelab.explain.records.holds import format_duration, name_subject
 from kubelab.explain.records.namesakes import Homes, get_qualifier
@@ -50,6 +53,7 @@ from kubelab.explain.sentences import (
 )
 from kubelab.explain.traffic.policies import explain_passage
 from kubelab.explain.traffic.probes import DNS_SERVICE
+from kubelab.explain.wording.edits import describe_edits
 from kubelab.explain.wording.titles import MAX_REASON_LENGTH, describe_reason, write_title
 from kubelab.sim.interface.plurals import format_count, join_names
 from kubelab.sim.records.reason_names import Reason
@@ -76,6 +80,7 @@ OBVIOUS = (
 )
 # These problems already say what a stopped component would have done.
 SELF_EXPLAINING = (Reason.UNOBSERVED, Reason.STALE_RULES)
+NAMES_EDITS = ("edited", "only edited", "new fields", "partly new fields", "new image", "resized")
 RECOVERIES = ("healed", "recovered", "pod ready again")
 SENTENCE_END = re.compile(r"(?<=\.) (?![^“]*”)")
 SYMPTOMS = {
@@ -157,7 +162,7 @@ def describe_cause(ending: Ending) -> str:
     if ending.clients.lost and not (causes or ending.is_failure):
         # The headline has only the lost connection or the change behind it, so add the other.
         causes = sorted(sentences, key=lambda one: one[0])[:1]
-    if ending.clues or ending.miss or ending.standing:
+    if ending.clues or ending.miss or ending.standing or ending.suspects:
         return _fit_sentences(causes, MAX_REASON_LENGTH)
     return shorten_note(causes[0][1], MAX_REASON_LENGTH) if causes else ""
 
@@ -243,7 +248,39 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
     passages = [one for one in passages if one[1] != join_sentences([title])]
     sentences = [(need, one) for need, text in passages for one in SENTENCE_END.split(text)]
     sentences = _add_miss(ending.miss, title, sentences)
-    return to_upper(title), _add_standing(ending, title, sentences)
+    return to_upper(title), _add_edits(ending, title, _add_standing(ending, title, sentences))
+
+
+def _add_edits(ending: Ending, title: str, sentences: list[Sentence]) -> list[Sentence]:
+    """Add what the user has changed. A typed value is less news than what a manifest has led to."""
+    suspects, room = ending.suspects, min(MAX_LENGTH - len(title), MAX_REASON_LENGTH)
+    if suspects is None:
+        applied = [one for one in ending.edits if one.path and one.is_applied]
+        facts = (one for it in (ending.change, *ending.effects) for one in it.facts)
+        if not applied or any(one.name in NAMES_EDITS for one in facts):
+            return sentences
+        return [*sentences, (Need.DETAIL, f"{describe_edits(applied)}.")]
+    edits, verdict = suspects.edits, suspects.verdict
+    text = f"{describe_suspects(suspects)}."
+    if len(text) > room // 2:
+        text = f"{describe_suspects(suspects, most=1)}."
+    if verdict in EVIDENCE:
+        # The user has asked for this.
+        return [(Need.MISS, text), *sentences]
+    is_told = are_told(edits, f"{title} {_fit_sentences(sentences, room)}")
+    if text[1:-1] in title or (is_told and not edits[0].path):
+        return sentences
+    is_typed = edits == ending.edits[:1] and edits[0].origin is Origin.COMMAND and edits[0].path
+    if is_told or is_typed or is_linked(ending.miss, edits):
+        return [*sentences, (Need.DETAIL, text)]
+    if edits[1:] and verdict is Verdict.UNTESTED:
+        return [*sentences, (Need.SETTING, text)]
+    # It comes right after the leading cause.
+    lead = min(sentences, key=lambda one: one[0], default=None)
+    if lead is None or lead[0] > Need.CAUSE:
+        return [(Need.ROOT, text), *sentences]
+    at = sentences.index(lead) + 1
+    return [*sentences[:at], (lead[0], text), *sentences[at:]]
 
 
 def _is_beside_outage(ending: Ending) -> bool:

@@ -11,8 +11,8 @@ from typing import NamedTuple
 from kubelab.api.differences import iter_differences
 from kubelab.api.helpers.links.record import FieldPath
 from kubelab.api.objects import Obj, get
+from kubelab.explain.records.origins import LAST_APPLIED
 
-LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 # kubectl and the controllers keep their own notes under these keys.
 BOOKKEEPING = (
     LAST_APPLIED,

@@ -19,7 +19,6 @@ from kubelab.api.helpers.links.record import FieldPath
 from kubelab.api.helpers.revisions import get_revision
 from kubelab.api.objects import Obj, controller_of, get, key_of, namespace_of, uid_of, without
 from kubelab.explain.readers.edited_fields import (
-    LAST_APPLIED,
     EditedField,
     Item,
     Steps,
@@ -28,6 +27,7 @@ from kubelab.explain.readers.edited_fields import (
 )
 from kubelab.explain.readers.milestones import read_object
 from kubelab.explain.records.actions import get_action_log
+from kubelab.explain.records.origins import LAST_APPLIED
 from kubelab.explain.records.passages import Passage, apply_steps, read_passage
 from kubelab.explain.records.secrets import is_password_name, mask_passwords
 from kubelab.explain.records.versions import list_written_keys

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from itertools import islice
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.objects import get
+from kubelab.api.objects import Obj, get, key_of
 from kubelab.explain.index import index_of
 from kubelab.explain.records.passages import (
     Passage,
@@ -36,6 +38,7 @@ from kubelab.sim.records.passages import (
 )
 from kubelab.sim.records.reasons import Hold, Subject
 
+LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 MAX_EARLIER_WRITES = 20
 MAX_VALUE_LENGTH = 40
 
@@ -139,6 +142,24 @@ def _iter_kept_values(cluster: ClusterLike, passage: Passage) -> Iterator[ValueO
             # Any write before the creation was to another object of the same name.
             return
         edited += [change.path for change in earlier.requested]
+
+
+def is_default(cluster: ClusterLike, obj: Obj, path: FieldPath) -> bool:
+    """Check that the server has filled in a field's value, and that the user never wrote it."""
+    # A later apply may have spelled out the same value, which then changed only this annotation.
+    with suppress(TypeError, ValueError):
+        if get(json.loads(get(obj, "metadata", "annotations", LAST_APPLIED)), *path) is not None:
+            return False
+    value = get(obj, *path)
+    for write in iter_writes(cluster, Subject(obj["kind"], key_of(obj)), len(cluster.trace)):
+        if write.outcome != Outcome.STORED:
+            continue
+        for one in _iter_set_values(write):
+            if one.path == path:
+                return one.actor.part == DEFAULT.part and one.value == value
+        if write.old is None or _overlaps(path, [change.path for change in write.requested]):
+            return False
+    return False
 
 
 def _overlaps(path: FieldPath, others: Sequence[FieldPath]) -> bool:

@@ -109,6 +109,9 @@ def _name_with_value(edit: Edit, value: object) -> str:
     noun, key = entry
     if not isinstance(value, dict):
         return name + _follow("=" if key else " of ", text)
+    if noun in ("taint", "toleration") and value.get("key"):
+        rest = _follow("=", value.get("value", "")) + _follow(":", value.get("effect", ""))
+        return f"{name} {value['key']}{rest}"
     if not key:
         return f"{name} {text}" if text else f"one {noun}"
     if "mountPath" in value:

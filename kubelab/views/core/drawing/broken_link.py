@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
@@ -50,6 +50,35 @@ class Line(NamedTuple):
     after: str = ""
 
 
+class Box(NamedTuple):
+    """One side of a card. `item` has the kind and the name of the object that a click selects."""
+
+    title: str
+    lines: list[Line]
+    item: Mapping[str, str]
+    facts: tuple[Fact, ...]
+
+
+class Offer(NamedTuple):
+    """The place of a button below one `side`, and what it does. Without a label, only the text.
+
+    A still picture has no button. It shows the text, or `brief` if that does not fit.
+    """
+
+    label: str
+    text: str
+    brief: str
+    side: int = 0
+
+
+class Card(NamedTuple):
+    """Two pieces of YAML: the ends of a link, or a field before and after a change."""
+
+    boxes: tuple[Box, Box]
+    offers: tuple[Offer, ...] = ()
+    is_change: bool = False
+
+
 class Area(NamedTuple):
     x: float
     y: float
@@ -66,9 +95,13 @@ def is_drawn(miss: Miss) -> bool:
     return miss.grade is Grade.LIKELY or (miss.grade is Grade.FACT and miss.link not in INTENDED)
 
 
-def _format_yaml(value: object) -> str:
+def format_yaml(value: object) -> str:
+    if isinstance(value, dict):
+        return f"{{{', '.join(f'{key}: {format_yaml(one)}' for key, one in value.items())}}}"
+    if isinstance(value, bool):
+        return json.dumps(value)
     if isinstance(value, (list, tuple)):
-        return f"[{', '.join(map(_format_yaml, value))}]"
+        return f"[{', '.join(map(format_yaml, value))}]"
     needs_quotes = isinstance(value, str) and (value in ("", "true", "false") or value.isdecimal())
     return json.dumps(value) if needs_quotes else str(value)
 
@@ -78,13 +111,35 @@ def list_lines(end: End) -> list[Line]:
     *parents, field = [step for step in end.path if isinstance(step, str)]
     parents = [one for one in parents if one not in OBVIOUS_STEPS and len(one) < MAX_PARENT_LENGTH]
     lines, indent = [Line(f"{one}:") for one in parents[-1:]], "  " * bool(parents)
-    lines += [Line(f"{indent}{key}: {_format_yaml(one)}") for key, one in end.beside.items()]
+    lines += [Line(f"{indent}{key}: {format_yaml(one)}") for key, one in end.beside.items()]
     if end.key_of is not None:
-        return [*lines, Line(indent, field, f": {_format_yaml(end.key_of)}")]
-    text = "(not set)" if end.value is None else _format_yaml(end.value)
+        return [*lines, Line(indent, field, f": {format_yaml(end.key_of)}")]
+    text = "(not set)" if end.value is None else format_yaml(end.value)
     if isinstance(end.path[-1], int):
         return [*lines, Line(f"{indent}{field}: [", text, "]")]
     return [*lines, Line(f"{indent}{field}: ", text, "  # default" * end.is_default)]
+
+
+def build_link_card(miss: Miss, mends: Sequence[Mend]) -> Card:
+    offers = tuple(
+        Offer(
+            one.label,
+            describe_mends([one]),
+            f"{one.label}{'.' if one.is_fix else '?'}",
+            int(one.patch != miss.wanted.patch),
+        )
+        for one in mends
+        if one.commands
+    )
+    return Card((_build_box(miss.wanted), _build_box(miss.found)), offers)
+
+
+def _build_box(end: End) -> Box:
+    title = name_holder(end)
+    if end.obj is None or title.startswith(("pod ", "claim ", "volume ", "namespace ")):
+        title = title[0].upper() + title[1:]
+    item = {"kind": end.obj["kind"], "name": key_of(end.obj)} if end.obj else {}
+    return Box(title, list_lines(end), item, _cite(end))
 
 
 def _wrap(line: Line, columns: int) -> list[Line]:
@@ -100,23 +155,21 @@ def _wrap(line: Line, columns: int) -> list[Line]:
 
 
 class Layout:
-    """The two boxes of a link and its remedy, for a given width."""
+    """The two boxes of a card and its buttons, for a given width."""
 
-    def __init__(self, miss: Miss, mends: Sequence[Mend], width: float) -> None:
-        self.miss, self.width = miss, width
-        self.mends = [one for one in mends if one.commands]
+    def __init__(self, card: Card, width: float) -> None:
+        self.card, self.offers, self.width = card, card.offers, width
         self.is_row = width >= MIN_ROW_WIDTH
         self.size, self.pitch = (14, 20) if self.is_row else (12, 16)
         self.box_width = (width - ROW_GAP) / 2 if self.is_row else width
         columns = count_columns(self.box_width - 2 * PADDING, self.size)
         self.lines = [
-            [part for line in list_lines(end) for part in _wrap(line, columns)]
-            for end in (miss.wanted, miss.found)
+            [part for line in box.lines for part in _wrap(line, columns)] for box in card.boxes
         ]
         heights = [TITLE_HEIGHT + self.pitch * len(one) + 6 for one in self.lines]
         self.heights = [max(heights)] * 2 if self.is_row else heights
         self.boxes_height = max(heights) if self.is_row else sum(heights) + SIGN_SIZE
-        rows = len(self.mends[:1] if self.is_row else self.mends)
+        rows = len(self.offers[:1] if self.is_row else self.offers)
         self.height = self.boxes_height + (8 + BUTTON_HEIGHT) * rows
 
     def draw(self, picture: Picture, area: Area) -> None:
@@ -130,22 +183,19 @@ class Layout:
         self._draw_end(picture, 1, *second)
         self._draw_sign(picture, x, y)
         top = y + self.boxes_height + 8
-        if len(self.mends) == 1:
+        if len(self.offers) == 1:
             room = Area(x, top, self.width, area.y + area.h - top)
-            self._draw_mend(picture, MENDS[0], self.mends[0], room)
+            self._draw_offer(picture, MENDS[0], self.offers[0], room)
             return
-        for row, (key, mend) in enumerate(zip(MENDS, self.mends, strict=False)):
+        for row, (key, offer) in enumerate(zip(MENDS, self.offers, strict=False)):
             # Each button stands below the end that it changes, or else they follow each other.
-            left = x if mend.patch == self.miss.wanted.patch else second[0]
+            left = second[0] if offer.side else x
             shift = 0 if self.is_row else row * (8 + BUTTON_HEIGHT)
-            self._draw_mend(picture, key, mend, Area(left, top + shift, self.box_width, 0))
+            self._draw_offer(picture, key, offer, Area(left, top + shift, self.box_width, 0))
 
     def _draw_end(self, picture: Picture, index: int, x: float, y: float) -> None:
-        end = (self.miss.wanted, self.miss.found)[index]
+        title, _, item, facts = self.card.boxes[index]
         w, h, size = self.box_width, self.heights[index], self.size
-        title = name_holder(end)
-        if end.obj is None or title.startswith(("pod ", "claim ", "volume ", "namespace ")):
-            title = title[0].upper() + title[1:]
         body = draw_rect(0, 0, w, h, fill="soft", stroke="rule", width=1, radius=8)
         body += draw_label(PADDING, 18, title, w - 2 * PADDING, size=size + 1, bold=True)
         for row, (before, marked, after) in enumerate(self.lines[index]):
@@ -163,35 +213,35 @@ class Layout:
             for start, text, ink in parts:
                 if text.strip():
                     body += draw_text(start, baseline, text, size=size, fill=ink, mono=True)
-        item = {"kind": end.obj["kind"], "name": key_of(end.obj)} if end.obj else {}
         key = f"link/{('wanted', 'found')[index]}"
-        picture.put(key, x, y, w, h, body, label=title, facts=_cite(end), **item)
+        picture.put(key, x, y, w, h, body, label=title, facts=facts, **item)
 
     def _draw_sign(self, picture: Picture, x: float, y: float) -> None:
         w, h = (ROW_GAP, self.heights[0]) if self.is_row else (self.width, SIGN_SIZE)
+        sign = "≠" if not self.card.is_change else "→" if self.is_row else "↓"
         body = draw_text(
-            w / 2, h / 2 + 7, "≠", size=20, fill="deep-alarm", anchor="middle", bold=True
+            w / 2, h / 2 + 7, sign, size=20, fill="deep-alarm", anchor="middle", bold=True
         )
         if self.is_row:
-            for start in (0, w - 14):
+            for start in () if self.card.is_change else (0, w - 14):
                 body += draw_line(start, h / 2, start + 14, h / 2, stroke="deep-alarm")
             picture.put("link/sign", x + self.box_width, y, w, h, body)
         else:
             picture.put("link/sign", x, y + self.heights[0], w, h, body)
 
-    def _draw_mend(self, picture: Picture, key: str, mend: Mend, area: Area) -> None:
+    def _draw_offer(self, picture: Picture, key: str, offer: Offer, area: Area) -> None:
         """Say what the button does, beside it or below it. A still picture has no button."""
-        left = measure_text(mend.label, 13, True) + 40 if self.is_row else 0
-        top = 0 if self.is_row else BUTTON_HEIGHT + 2
-        text = describe_mends([mend])
+        label, text = offer.label, offer.text
+        left = measure_text(label, 13, True) + 40 if self.is_row and label else 0
+        top = BUTTON_HEIGHT + 2 if label and not self.is_row else 0
         lines = wrap_text(text, area.w - left, 12) if area.h else []
         if top + len(lines) * NOTE_PITCH > max(area.h, BUTTON_HEIGHT):
             lines = []
         still = wrap_text(text, area.w, 12)
         if len(still) * NOTE_PITCH > max(area.h, BUTTON_HEIGHT):
-            still = [f"{mend.label}{'.' if mend.is_fix else '?'}"]
+            still = [offer.brief]
         first = 17 if self.is_row and not lines[1:] else top + 12
-        facts = (*_cite(self.miss.wanted), *_cite(self.miss.found))
+        facts = tuple(fact for box in self.card.boxes for fact in box.facts)
         body, still_body = _draw_note(left, first, lines), _draw_note(0, 12, still)
         picture.put(key, area.x, area.y, area.w, BUTTON_HEIGHT, body, still=still_body, facts=facts)
 
@@ -210,21 +260,21 @@ def _cite(end: End) -> tuple[Fact, ...]:
     return own, *(constant(str(one)) for one in end.beside.values())
 
 
-def draw_broken_link(picture: Picture, miss: Miss, mends: Sequence[Mend]) -> None:
-    """Put a link in the place of the pieces that the picture offers for it."""
+def draw_card(picture: Picture, card: Card) -> None:
+    """Put a card in the place of the pieces that the picture offers for it."""
     replaced = {one.key for one in picture.pieces if re.fullmatch(picture.room, one.key)}
-    if any(one.commands for one in mends):
+    if card.offers and not card.is_change:
         _remove(picture, {ADVICE})
     area = _find_area([one for one in picture.pieces if one.key in replaced and one.w])
     area = _grow(area, picture, replaced) if area else None
-    layout = Layout(miss, mends, area.w) if area and area.w >= MIN_WIDTH else None
+    layout = Layout(card, area.w) if area and area.w >= MIN_WIDTH else None
     if area and layout and layout.height <= area.h:
         replaced |= {one.key for one in picture.pieces if area.contains(one) and one.w <= area.w}
         _remove(picture, replaced)
         layout.draw(picture, area)
         return
-    layout = Layout(miss, mends, picture.width)
-    has_note_below = len(layout.mends) == 1 and not layout.is_row
+    layout = Layout(card, picture.width)
+    has_note_below = len(layout.offers) == 1 and not layout.is_row
     area = Area(0, 0, picture.width, layout.height + (2 * NOTE_PITCH + GAP) * has_note_below)
     shift = area.h + PADDING
     picture.pieces = [

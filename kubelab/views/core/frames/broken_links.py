@@ -1,17 +1,22 @@
-"""Find the broken link that a view shows, and offer a preview of its remedy."""
+"""Find the broken link or the change that a view shows, and offer its buttons."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from kubelab.api.helpers.links.record import Grade
 from kubelab.explain.chapters.chapter import ENDING, STATE, STEP, Chapter
+from kubelab.explain.checkup.blame.suspects import Suspects, Verdict
+from kubelab.explain.checkup.blame.wording import is_linked
+from kubelab.explain.endings.own_edits import run_search
 from kubelab.explain.endings.record import Ending
 from kubelab.explain.health.links.mends import Mend
 from kubelab.explain.health.links.wording import is_told, write_sentence
 from kubelab.explain.story import get_story
 from kubelab.views.core.controls.control import Control
 from kubelab.views.core.controls.remedies import preview_remedy
-from kubelab.views.core.drawing.broken_link import MENDS, draw_broken_link, is_drawn
+from kubelab.views.core.drawing.broken_link import MENDS, build_link_card, draw_card, is_drawn
+from kubelab.views.core.drawing.edit_card import FIND, build_edit_card
 from kubelab.views.core.drawing.picture import Picture
 from kubelab.views.core.stepping import moves, projection
 
@@ -34,7 +39,9 @@ def find_link_ending(view: View) -> Ending | None:
             return None
     story = get_story(view.cluster, view.cursor.event)
     last = next(reversed(story.list_chapters(view.cluster)), None)
-    if not (last and last.kind == ENDING and last.ending and last.ending.miss):
+    if not (last and last.kind == ENDING and last.ending):
+        return None
+    if not (last.ending.miss or last.ending.suspects):
         return None
     return last.ending if _shows_failure(view, last, story.start) else None
 
@@ -54,8 +61,23 @@ def _shows_failure(view: View, ending: Chapter, start: int) -> bool:
 
 def find_drawn_ending(view: View) -> Ending | None:
     """Like `find_link_ending`, but a selection brings back the pieces that the link replaces."""
-    ending = None if view.desk.selection else find_link_ending(view)
-    return ending if ending and ending.miss and is_drawn(ending.miss) else None
+    return None if view.desk.selection else find_link_ending(view)
+
+
+def _get_drawn_change(ending: Ending) -> Suspects | None:
+    """Return the changes that the card shows, unless a link has their field or a likely slip."""
+    miss, suspects = ending.miss, ending.suspects
+    if suspects is None or suspects.verdict is Verdict.CLEARED:
+        return None
+    if miss and is_drawn(miss) and (miss.grade is Grade.LIKELY or is_linked(miss, suspects.edits)):
+        return None
+    # The picture itself shows a deleted object, or a new number of pods.
+    has_lines = any(one.path not in ((), ("spec", "replicas")) for one in suspects.edits)
+    return suspects if has_lines or suspects.verdict is Verdict.UNTESTED else None
+
+
+def _can_search(view: View, suspects: Suspects) -> bool:
+    return suspects.verdict is Verdict.UNTESTED and view.is_present and not view.is_preview
 
 
 def describe_broken_link(view: View, headline: str) -> str:
@@ -66,14 +88,23 @@ def describe_broken_link(view: View, headline: str) -> str:
 
 
 def add_broken_link(view: View, picture: Picture) -> None:
-    if (ending := find_drawn_ending(view)) and ending.miss:
+    if (ending := find_drawn_ending(view)) is None:
+        return
+    if suspects := _get_drawn_change(ending):
+        draw_card(picture, build_edit_card(suspects, can_search=_can_search(view, suspects)))
+    elif ending.miss and is_drawn(ending.miss):
         # The remedy of a second slip waits until that of the first has been applied.
-        draw_broken_link(picture, ending.miss, () if view.is_preview else _list_mends(ending))
+        mends = () if view.is_preview else _list_mends(ending)
+        draw_card(picture, build_link_card(ending.miss, mends))
 
 
 def list_mend_controls(view: View) -> list[Control]:
     ending = find_drawn_ending(view) if view.is_present and not view.is_preview else None
     if ending is None or view.cluster.followed:
+        return []
+    if suspects := _get_drawn_change(ending):
+        return [_build_search_button(suspects)] if _can_search(view, suspects) else []
+    if not (ending.miss and is_drawn(ending.miss)):
         return []
     request = ending.change.request if ending.change.is_failed_request else 0
 
@@ -86,6 +117,16 @@ def list_mend_controls(view: View) -> list[Control]:
 
     rows = zip(("mend", "other-mend"), MENDS, _list_mends(ending), strict=False)
     return [build_button(*row) for row in rows if row[2].commands]
+
+
+def _build_search_button(suspects: Suspects) -> Control:
+    def find(shown: View, _: str) -> None:
+        cluster = shown.cluster
+        run_search(cluster, suspects)
+        get_story(cluster, len(cluster.trace)).forget_ending()
+        shown.open_tab.player.pass_to_present(None, was_over=False)
+
+    return Control("find-change", FIND, apply=find, style="primary", at=(MENDS[0], 0, 0))
 
 
 def _list_mends(ending: Ending) -> tuple[Mend, ...]:

@@ -68,7 +68,8 @@ def _is_unsent_write(view: View, failure: FailedCommand) -> bool:
 
 def _describe_unsent(failure: FailedCommand, breakage: Chapter | None) -> str:
     """Give the error and its hint, and then what was broken before, which still is."""
-    sentences = [shorten_error(failure.error, MAX_REASON_LENGTH), failure.hint]
+    error = shorten_error(failure.error, MAX_REASON_LENGTH)
+    sentences = [error if error.endswith((".", "…", "?")) else f"{error}.", failure.hint]
     if breakage:
         sentences += [f"{breakage.title}.", projection.describe_failure(breakage)]
     return " ".join(filter(None, sentences))

@@ -43,8 +43,8 @@ def iter_lost_data(problems: Problems) -> Iterator[Concern]:
     log = get_log(problems.cluster, FileLog)
     replicas: dict[str, list[Obj]] = {}
     for pod in problems.stored.list_kind("Pod") if log.uses else ():
-        # Each run of a Job is meant to start afresh.
-        if is_active(pod) and get(controller_of(pod), "kind") != "Job":
+        # Each run of a Job is meant to start afresh. A mirror pod lacks the UID of its static pod.
+        if is_active(pod) and get(controller_of(pod), "kind") not in ("Job", "Node"):
             replicas.setdefault(identify_replica(pod), []).append(pod)
     for replica, pods in replicas.items():
         if uses := [one for one in log.uses.get(replica, ()) if one[0] <= problems.event]:

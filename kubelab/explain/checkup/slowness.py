@@ -33,6 +33,8 @@ if TYPE_CHECKING:
 
 # Requests are slow if they take this many times as long as before, and this many seconds longer.
 SLOWDOWN, MIN_EXTRA_SECONDS = 3, 0.04
+# Requests that were never much faster count only if they take this long.
+MIN_STEADY_SECONDS = 0.1
 # A period has at least this many seconds and responses, and is given up after the most seconds.
 MIN_SECONDS, MIN_RESPONSES, MAX_SECONDS = 3, 15, 30
 MAX_EARLIER_PERIODS = 40
@@ -76,20 +78,22 @@ def _judge(problems: Problems, load: Load, latest: list[SecondStats]) -> Concern
     if now is None or now.median < MIN_EXTRA_SECONDS:
         return None
     best = _find_fastest(seconds, first, end - len(now.seconds))
-    has_slowed = best is not None and _is_slower(now.median, best.median)
-    has_slowed = has_slowed and best is not None and _is_slower(now.mean, best.mean)
-    delay = _find_delay(problems, now, now.mean - (best.mean if best and has_slowed else 0.0))
-    usual = best.mean if best and has_slowed else now.mean - (delay.seconds if delay else 0.0)
+    # With two kinds of request, the median alone can jump by chance.
+    if best and not (_is_slower(now.median, best.median) and _is_slower(now.mean, best.mean)):
+        best = None
+    delay = _find_delay(problems, now, now.mean - (best.mean if best else 0.0))
+    usual = best.mean if best else now.mean - (delay.seconds if delay else 0.0)
     answered = [one for one in latest if one.by_pod][-1:]
     # The period reaches back further than a repair may have been.
     if not any(_is_slower(one.total_latency / _count_responses(one), usual) for one in answered):
         return None
-    if not (has_slowed or (delay and _is_slower(now.mean, usual))):
+    is_held_up = delay and now.median >= MIN_STEADY_SECONDS and _is_slower(now.mean, usual)
+    if not (best or is_held_up):
         return None
     # An error that takes long is a failure, unless it comes from an overload.
     if now.failing_share > 0.5 and (delay is None or delay.wait.url):
         return None
-    return _build(problems, load, now, best if has_slowed else None, delay)
+    return _build(problems, load, now, best, delay)
 
 
 def _is_slower(now: float, before: float) -> bool:

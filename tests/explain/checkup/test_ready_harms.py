@@ -9,6 +9,7 @@ from kubelab.explain.health.problems import Problems
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.dashboard_view.attention import list_problems
 from tests.explain.checkup.ready_harms import APP, CASES, MOUNT, harm, start
+from tests.support.boots import fork_settled
 from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
@@ -127,6 +128,19 @@ def test_a_reopened_cluster_notices_a_later_loss(tmp_path):
     c.apply(APP.replace(MOUNT, ""))
     c.run(15)
     assert list_findings(c, Harm.LOST_DATA)
+
+
+@pytest.mark.sweep
+def test_a_static_pod_that_keeps_its_volume_has_lost_nothing():
+    c = fork_settled(nodes=1)
+    manifest = """{apiVersion: v1, kind: Pod, metadata: {name: notes}, spec: {
+      volumes: [{name: v, hostPath: {path: /srv/notes}}],
+      containers: [{name: main, image: busybox, command: [sh, -c, "touch /v/a; sleep 999"],
+                    volumeMounts: [{name: v, mountPath: /v}]}]}}"""
+    c.terminal(f"ssh node-1\ncat > /etc/kubernetes/manifests/notes.yaml <<'END'\n{manifest}\nEND")
+    c.run(30)
+    assert c.get("Pod", "notes-node-1")["status"]["phase"] == "Running"
+    assert not list_findings(c, Harm.LOST_DATA)
 
 
 def test_a_deleted_account_is_named_but_a_typed_request_is_not():

@@ -37,7 +37,7 @@ from kubelab.node.kubelet import config, static_pods
 from kubelab.node.kubelet.hollow.hollow_nodes import HollowNodes
 from kubelab.node.kubelet.hollow.on_demand import KubeletHandover
 from kubelab.node.kubelet.kubelet import Kubelet
-from kubelab.node.kubelet.node.node_status import get_internal_ips
+from kubelab.node.kubelet.node.node_status import DISK_BYTES, get_internal_ips
 from kubelab.node.programs.launcher import ProgramLauncher
 from kubelab.node.proxy.policies import PolicyAgent
 from kubelab.node.proxy.proxy import KubeProxy
@@ -68,7 +68,7 @@ MANAGED_TAINT_PREFIXES = ("node.kubernetes.io/", "node.cloudprovider.kubernetes.
 # A cluster with more nodes than this is large. Its nodes share their informers, and kube-proxy and
 # the network policy agent start only when a packet needs their rules.
 LARGE = 40
-RESOURCES = {"cpu": "4", "memory": "8Gi", "pods": "110", "ephemeral-storage": "100Gi"}
+RESOURCES = {"cpu": "4", "memory": "8Gi", "pods": "110", "ephemeral-storage": DISK_BYTES}
 
 
 def get_service_cidrs(families: tuple[str, ...]) -> tuple[str, ...]:

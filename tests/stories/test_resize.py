@@ -8,6 +8,7 @@ import pytest
 
 from kubelab import Cluster
 from kubelab.api.rest import Response
+from tests.control_plane.apiserver.test_admission_chain import set_flags
 
 pytestmark = pytest.mark.slow
 
@@ -95,8 +96,23 @@ def test_resize_policy_can_require_a_restart(running: Cluster) -> None:
     assert ("Killing", "Container c resize requires restart") in told(cluster)
 
 
-def test_resize_beyond_node_capacity_is_infeasible(running: Cluster) -> None:
+def test_resize_beyond_node_capacity_is_refused(running: Cluster) -> None:
     cluster = running.fork()
+    whole = {"requests": {"cpu": "5", "memory": "9Gi"}, "limits": {"memory": "9Gi"}}
+    answer = resize(cluster, resources=whole)
+    assert (answer.status, answer.body["details"]["causes"]) == (403, [{"reason": "NodeCapacity"}])
+    assert answer.message == (
+        'pods "app" is forbidden: node didn\'t have enough allocatable resources: '
+        "cpu, requested: 5000, allocatable: 4000; "
+        "memory, requested: 9663676416, allocatable: 8589934592"
+    )
+    assert pending(cluster) is None
+    assert resize(cluster, resources={"requests": {"cpu": "4"}}).status == 200
+
+
+def test_without_the_validator_such_a_resize_is_infeasible(running: Cluster) -> None:
+    cluster = running.fork()
+    set_flags(cluster, [], ["PodResizeValidator"])
     resize(cluster, resources={"requests": {"cpu": "5"}})
     text = "Node didn't have enough capacity: cpu, requested: 5000, capacity: 4000"
     assert pending(cluster) == ("Infeasible", text)

@@ -12,14 +12,14 @@ from kubelab.api import names, quantity
 from kubelab.api.helpers.podresources import parse_amounts
 from kubelab.api.objects import Obj, freeze, with_
 from kubelab.control_plane.scheduler.framework.resources import Resources, resources_from_milli
-from kubelab.node.kubelet.node.node_status import get_platform_labels
+from kubelab.node.kubelet.node.node_status import DISK_BYTES, get_platform_labels
 
 # The label that identifies the group of a node.
 LABEL = "kubelab.io/node-group"
 ZONE = "topology.kubernetes.io/zone"
 EFFECTS = ("NoSchedule", "PreferNoSchedule", "NoExecute")
 # The default capacity for resources other than CPU and memory.
-DEFAULT_CAPACITY = {"pods": "110", "ephemeral-storage": "100Gi"}
+DEFAULT_CAPACITY = {"pods": "110", "ephemeral-storage": DISK_BYTES}
 
 
 class NodeGroup(NamedTuple):

@@ -14,7 +14,7 @@ Upstream: the controllers in k8s.io/kubernetes/pkg/controller and k8s.io/sample-
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 from kubelab.api import kinds
@@ -35,6 +35,7 @@ from kubelab.sim.templates import get_placeholders
 
 # The statuses with which validation, RBAC, a quota or an admission rule refuses a request.
 REFUSAL_CODES = (400, 403, 422)
+DEFINITION = "apiextensions.k8s.io/v1/CustomResourceDefinition"
 # Conflicts are routine, so the first retries of a key are not recorded as a hold.
 MAX_QUIET_FAILURES = 2
 
@@ -105,6 +106,18 @@ class ControllerManager(Client):
             existing = self.informers[key] = Informer(self, key, row)
             existing.begin()
         return existing
+
+    def iter_served_kinds(self) -> Iterator[Kind]:
+        """Yield the built-in kinds, and then the custom ones in their storage versions."""
+        yield from kinds.ALL
+        yield from filter(None, map(kinds.from_definition, self.informer(DEFINITION)))
+
+    def find_kind(self, reference: Obj) -> Kind | None:
+        """Look up the built-in or custom kind that a reference names, whatever its version."""
+        wanted = reference.get("apiVersion", "").rpartition("/")[0], reference["kind"]
+        return next(
+            (one for one in self.iter_served_kinds() if (one.group, one.kind) == wanted), None
+        )
 
     def drop_informer(self, key: str) -> None:
         """Stop the informer for a kind that is no longer served."""

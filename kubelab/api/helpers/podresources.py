@@ -53,6 +53,11 @@ def is_pod_level(resource: str) -> bool:
     return resource in ("cpu", "memory") or resource.startswith("hugepages-")
 
 
+def has_pod_level_resources(pod: Mapping[str, Any]) -> bool:
+    """Check whether a pod has any pod-level request or limit."""
+    return any(_get_pod_level_amounts(pod["spec"], part) for part in ("requests", "limits"))
+
+
 def get_pod_requests(
     pod: Mapping[str, Any],
     *,
@@ -64,7 +69,7 @@ def get_pod_requests(
     """Return a pod's total requests by resource.
 
     `defaults` supplies the requests that a container omits; an explicit 0 is not replaced. With
-    `in_force`, a container that is being resized counts with its current resources if they are
+    `in_force`, whatever is being resized counts with its current resources if they are
     larger. `pod_level` and `overhead` control whether those parts are included.
     """
     spec = pod["spec"]
@@ -80,7 +85,8 @@ def get_pod_requests(
 
     total = _aggregate_containers(spec, get_requests)
     if pod_level and spec.get("resources"):
-        total.update(_get_pod_level_amounts(spec, "requests"))
+        desired = _get_pod_level_amounts(spec, "requests")
+        total.update(_get_pod_level_in_force(pod, desired) if in_force else desired)
     if overhead and spec.get("overhead"):
         _add_resources(total, parse_amounts(spec["overhead"]))
     return total
@@ -130,6 +136,18 @@ def _get_pod_level_amounts(spec: Mapping[str, Any], part: str) -> Amounts:
     """Return the pod-level requests or limits."""
     named = parse_amounts((spec.get("resources") or EMPTY).get(part))
     return {name: amount for name, amount in named.items() if is_pod_level(name)}
+
+
+def _get_pod_level_in_force(pod: Mapping[str, Any], desired: Amounts) -> Amounts:
+    """Return the pod-level requests that count while a resize is pending."""
+    allocated = parse_amounts(get(pod, "status", "allocatedResources"))
+    # The status includes the overhead, which the caller adds.
+    overhead = parse_amounts(pod["spec"].get("overhead"))
+    held = {name: allocated[name] - overhead.get(name, 0) for name in desired if name in allocated}
+    if _is_resize_infeasible(pod):
+        return {**desired, **held}
+    _raise_to_maximum(held, desired)
+    return held
 
 
 def _get_current_requests(pod: Mapping[str, Any]) -> dict[str, Amounts]:

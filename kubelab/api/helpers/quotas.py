@@ -8,12 +8,13 @@ Upstream: pkg/quota/v1/evaluator/core. Device requests are not simulated.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from fractions import Fraction
 
-from kubelab.api import kinds, quantity
+from kubelab.api import quantity
 from kubelab.api.helpers.podresources import get_pod_limits, get_pod_requests
 from kubelab.api.helpers.qos import BEST_EFFORT, get_qos_class
+from kubelab.api.kinds import Kind
 from kubelab.api.objects import EMPTY, NOTHING, Obj, get
 
 KIND_BY_RESOURCE = {
@@ -30,43 +31,65 @@ KIND_BY_RESOURCE = {
 }
 
 
-def get_kind_for_resource(resource: str) -> str:
-    """Return the kind that a quota resource applies to, or an empty string if it is unknown."""
-    if resource in KIND_BY_RESOURCE:
-        return KIND_BY_RESOURCE[resource]
+def find_counted_kind(resource: str, served: Iterable[Kind]) -> Kind | None:
+    """Return the first of the served kinds whose objects use a quota resource."""
+    return next((kind for kind in served if is_counted(kind, resource)), None)
+
+
+def is_counted(kind: Kind, resource: str) -> bool:
+    """Check whether the objects of a built-in or custom kind use a quota resource."""
     if resource.startswith("count/"):
-        plural, _, group = resource[6:].partition(".")
-        for row in kinds.ALL:
-            if row.plural == plural and row.group == group:
-                return f"{row.api_version}/{row.kind}"
-        return ""
-    if ".storageclass.storage.k8s.io/" in resource:
-        return "v1/PersistentVolumeClaim"
-    return "v1/Pod"
+        return resource == f"count/{kind.resource}"
+    is_storage = ".storageclass.storage.k8s.io/" in resource
+    default = "v1/PersistentVolumeClaim" if is_storage else "v1/Pod"
+    return KIND_BY_RESOURCE.get(resource, default) == f"{kind.api_version}/{kind.kind}"
 
 
-def matches_scopes(pod: Obj, quota: Obj) -> bool:
-    """Check whether a pod matches all of a quota's scopes."""
+def is_pod(kind: Kind) -> bool:
+    """Check whether a kind is the built-in Pod, and not a custom kind of that name."""
+    return kind.resource == "pods"
+
+
+def matches_scopes(kind: Kind, obj: Obj, quota: Obj) -> bool:
+    """Check whether an object matches all of a quota's scopes. Only pods and claims can."""
     spec = quota["spec"]
     chosen = [Obj(scopeName=scope, operator="Exists") for scope in spec.get("scopes") or ()]
     chosen += get(spec, "scopeSelector", "matchExpressions", default=NOTHING)
-    return all(_matches_scope(pod, item["scopeName"], item) for item in chosen)
+    if is_pod(kind):
+        return all(_matches_scope(obj, item["scopeName"], item) for item in chosen)
+    if kind.resource == "persistentvolumeclaims":
+        return all(_matches_claim_scope(obj, item) for item in chosen)
+    return not chosen
+
+
+def _matches_claim_scope(claim: Obj, expression: Obj) -> bool:
+    if expression["scopeName"] != "VolumeAttributesClass":
+        return False
+    names = (
+        get(claim, "spec", "volumeAttributesClassName"),
+        get(claim, "status", "currentVolumeAttributesClassName"),
+        get(claim, "status", "modifyVolumeStatus", "targetVolumeAttributesClassName"),
+    )
+    return any(_matches_name(name, expression) for name in list(filter(None, names)) or [""])
+
+
+def _matches_name(name: str, expression: Obj) -> bool:
+    operator: str = expression["operator"]
+    if operator in ("In", "NotIn"):
+        return (name in expression.get("values", ())) == (operator == "In")
+    return bool(name) == (operator == "Exists")
 
 
 def _matches_scope(pod: Obj, scope: str, expression: Obj) -> bool:
     if scope == "PriorityClass":
-        name: str = get(pod, "spec", "priorityClassName", default="")
-        operator: str = expression["operator"]
-        if operator in ("In", "NotIn"):
-            return (name in expression.get("values", ())) == (operator == "In")
-        return bool(name) == (operator == "Exists")
+        return _matches_name(get(pod, "spec", "priorityClassName", default=""), expression)
     if scope in ("BestEffort", "NotBestEffort"):
         best: bool = get_qos_class(pod) == BEST_EFFORT
         return best == (scope == "BestEffort")
     if scope in ("Terminating", "NotTerminating"):
         ends = get(pod, "spec", "activeDeadlineSeconds") is not None
         return ends == (scope == "Terminating")
-    return scope != "CrossNamespacePodAffinity" or any(
+    return scope == "CrossNamespacePodAffinity" and any(
         map(_is_cross_namespace, _get_affinity_terms(pod))
     )
 
@@ -118,6 +141,8 @@ def get_usage_suffix_family(obj: Obj, resource: str) -> str:
 
     Kubernetes writes a sum of quantities in the family of its first term.
     """
+    if resource.startswith("count/"):
+        return quantity.DECIMAL
     part, _, name = resource.rpartition(".storageclass.storage.k8s.io/")[2].partition(".")
     if part not in ("requests", "limits"):
         part, name = "requests", resource

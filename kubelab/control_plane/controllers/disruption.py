@@ -6,16 +6,20 @@ that allowance and records the pod in `status.disruptedPods` until its deletion 
 evictions never use the same allowance. If a pod has the DisruptionTarget condition but is still not
 deleted after two minutes, the condition is reset.
 
-Upstream: pkg/controller/disruption/disruption.go. Custom resources with a scale subresource are not
-supported.
+A percentage or `maxUnavailable` refers to the size of the pods' controllers. The controller watches
+the built-in ones, and reads the scale subresource of a custom resource in each sync.
+
+Upstream: pkg/controller/disruption/disruption.go.
 """
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 from kubelab.api import kinds
-from kubelab.api.client.controller import Controller, subject_of
+from kubelab.api.client.controller import DEFINITION, Controller, subject_of
+from kubelab.api.client.informer import Informer
 from kubelab.api.helpers.status_conditions import get_condition, is_ready
 from kubelab.api.objects import (
     EMPTY,
@@ -27,8 +31,10 @@ from kubelab.api.objects import (
     labels_of,
     name_of,
     namespace_of,
+    uid_of,
     with_,
 )
+from kubelab.api.rest import Response, build_url
 from kubelab.api.selectors import compile_selector
 from kubelab.control_plane.controllers.deployment.rolling import (
     get_desired_replicas,
@@ -69,7 +75,7 @@ class DisruptionController(Controller):
         # Budgets whose status cannot be calculated. They repeat their warning on every pod change.
         self.failing_budgets: dict[str, None] = {}
         self.budgets = self.watch("policy/v1/PodDisruptionBudget", "on_budget")
-        self.owners = {kind.rpartition("/")[2]: self.watch(kind) for kind in CONTROLLERS}
+        self.owners = {kind: self.watch(kind) for kind in CONTROLLERS}
         self.pods = self.watch("v1/Pod", "on_pod")
 
     def event_source(self) -> str:
@@ -141,6 +147,10 @@ class DisruptionController(Controller):
         if key.startswith(STALE_KEY_PREFIX):
             self._sync_stale_disruption(key.removeprefix(STALE_KEY_PREFIX))
             return
+        self._sync_budget(key, EMPTY)
+
+    def _sync_budget(self, key: str, scales: Obj) -> None:
+        """Update a budget, given the custom controllers' sizes that have been read, by UID."""
         budget = self.budgets.get(key)
         if budget is None:
             return
@@ -152,7 +162,11 @@ class DisruptionController(Controller):
             self.recorder.event(budget, "Normal", "NoPods", "No matching pods found")
         self.failing_budgets.pop(key, None)
         try:
-            expected, desired = self._get_expected_pod_count(budget, pods)
+            if ref := self._find_unread_controller(budget, pods, scales):
+                path = self._build_scale_url(ref, namespace_of(budget))
+                self.request("GET", path, "on_scale_read", ref["uid"], scales)
+                return
+            expected, desired = self._get_expected_pod_count(budget, pods, scales)
         except LookupError as error:
             self._fail_safe(budget, str(error))
             return
@@ -170,6 +184,40 @@ class DisruptionController(Controller):
         status = self._build_status(budget, expected, desired, healthy, allowed, disrupted)
         if status != budget.get("status"):
             self.update_status(with_(budget, ("status",), status))
+
+    def _find_unread_controller(self, budget: Obj, pods: list[Obj], scales: Obj) -> Obj | None:
+        """Return a reference to a controller whose size is needed, and that is not watched."""
+        spec = budget["spec"]
+        if spec.get("maxUnavailable") is None and not isinstance(spec.get("minAvailable"), str):
+            return None
+        refs = filter(None, map(controller_of, pods))
+        unwatched = (ref for ref in refs if self._get_informer(ref) is None)
+        return next((ref for ref in unwatched if ref["uid"] not in scales), None)
+
+    def _build_scale_url(self, ref: Obj, namespace: str) -> str:
+        """Return the path of a custom controller's scale. Raises LookupError if it has none."""
+        kind, version = self.process.find_kind(ref), ref["apiVersion"].rpartition("/")[2]
+        unknown = f'no matches for kind "{ref["kind"]}" in version "{ref["apiVersion"]}"'
+        if kind is None:
+            raise LookupError(unknown)
+        # The built-in kinds that can be scaled are all watched.
+        if not kinds.find(kind.api_version, kind.kind):
+            definition = self.process.informer(DEFINITION).get(kind.resource)
+            versions = {one["name"]: one for one in get(definition, "spec", "versions")}
+            if not get(versions.get(version), "served"):
+                raise LookupError(unknown)
+            if get(versions[version], "subresources", "scale"):
+                return build_url(replace(kind, version=version), namespace, ref["name"], "scale")
+        raise LookupError(f"{kind.resource} does not implement the scale subresource")
+
+    def on_scale_read(self, response: Response, uid: str, scales: Obj) -> None:
+        """Continue a sync with a custom controller's size, which is None if it is gone."""
+        if response.ok or response.status == 404:
+            exists = response.ok and uid_of(response.body) == uid
+            size = get(response.body, "spec", "replicas", default=0) if exists else None
+            self._sync_budget(self.key, Obj({**scales, uid: size}))
+        elif budget := self.budgets.get(self.key):
+            self._fail_safe(budget, response.message)
 
     def _fail_safe(self, budget: Obj, why: str) -> None:
         """Disallow all disruptions, because the expected pod count is unknown."""
@@ -189,11 +237,11 @@ class DisruptionController(Controller):
         if new_status != budget.get("status"):
             self.update_status(with_(budget, ("status",), new_status))
 
-    def _get_expected_pod_count(self, budget: Obj, pods: list[Obj]) -> tuple[int, int]:
+    def _get_expected_pod_count(self, budget: Obj, pods: list[Obj], scales: Obj) -> tuple[int, int]:
         """Return the expected and the desired healthy pod counts. Raises LookupError."""
         spec = budget["spec"]
         if spec.get("maxUnavailable") is not None:
-            expected = self._get_expected_scale(budget, pods)
+            expected = self._get_expected_scale(budget, pods, scales)
             return expected, max(
                 0, expected - resolve_int_or_percent(spec["maxUnavailable"], expected, up=True)
             )
@@ -201,14 +249,19 @@ class DisruptionController(Controller):
         if minimum is None:
             # A budget with neither field allows no disruptions.
             return 0, 0
-        expected = self._get_expected_scale(budget, pods) if isinstance(minimum, str) else len(pods)
+        is_percentage = isinstance(minimum, str)
+        expected = self._get_expected_scale(budget, pods, scales) if is_percentage else len(pods)
         return expected, resolve_int_or_percent(minimum, expected, up=True)
 
-    def _get_expected_scale(self, budget: Obj, pods: list[Obj]) -> int:
+    def _get_expected_scale(self, budget: Obj, pods: list[Obj], scales: Obj) -> int:
         """Return the total desired replicas of the pods' controllers."""
         sizes: dict[str, int] = {}
         for pod in pods:
-            if controller_of(pod) is None:
+            ref = controller_of(pod)
+            if ref is None:
+                continue
+            if scales.get(ref["uid"]) is not None:
+                sizes[ref["uid"]] = scales[ref["uid"]]
                 continue
             owner = self._get_controller(pod)
             if owner is None:
@@ -224,18 +277,15 @@ class DisruptionController(Controller):
             self.recorder.event(budget, "Warning", "UnmanagedPods", text)
         return sum(sizes.values())
 
+    def _get_informer(self, ref: Obj) -> Informer | None:
+        return self.owners.get(f"{ref['apiVersion']}/{ref['kind']}")
+
     def _get_controller(self, obj: Obj) -> Obj | None:
-        """Return an object's controller. Raises LookupError if it has no scale subresource."""
+        """Return an object's controller, if it exists and its kind is watched."""
         ref = controller_of(obj)
         assert ref is not None
-        informer = self.owners.get(ref["kind"])
-        if informer is None:
-            if obj["kind"] != "Pod":
-                return None
-            row = kinds.find(ref["apiVersion"], ref["kind"])
-            name = f"{row.plural}.{row.group}" if row is not None else ref["kind"]
-            raise LookupError(f"{name} does not implement the scale subresource")
-        return informer.get(f"{namespace_of(obj)}/{ref['name']}")
+        informer = self._get_informer(ref)
+        return None if informer is None else informer.get(f"{namespace_of(obj)}/{ref['name']}")
 
     def _build_disrupted_pod_map(self, budget: Obj, pods: list[Obj]) -> dict[str, str]:
         """Return the granted evictions whose deletion has not been observed yet."""

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 
 from kubelab.api import quantity
 from kubelab.api.helpers import nodeaffinity, qos
+from kubelab.api.helpers.sysctls import SAFE_SYSCTLS
 from kubelab.api.helpers.tolerations import (
     NO_EXECUTE,
     NO_SCHEDULE,
@@ -32,20 +33,6 @@ if TYPE_CHECKING:
     from kubelab.node.kubelet.pod.pod_worker import PodWorker
 
 MEMORY_PRESSURE = Taint("node.kubernetes.io/memory-pressure", "", NO_SCHEDULE)
-SAFE_SYSCTLS = (
-    "kernel.shm_rmid_forced",
-    "net.ipv4.ip_local_port_range",
-    "net.ipv4.tcp_syncookies",
-    "net.ipv4.ping_group_range",
-    "net.ipv4.ip_unprivileged_port_start",
-    "net.ipv4.ip_local_reserved_ports",
-    "net.ipv4.tcp_keepalive_time",
-    "net.ipv4.tcp_fin_timeout",
-    "net.ipv4.tcp_keepalive_intvl",
-    "net.ipv4.tcp_keepalive_probes",
-    "net.ipv4.tcp_rmem",
-    "net.ipv4.tcp_wmem",
-)
 
 
 def to_node_units(name: str, amount: str) -> int:

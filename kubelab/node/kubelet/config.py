@@ -217,7 +217,7 @@ def compute_allocatable(config: Obj, capacity: Mapping[str, str]) -> dict[str, s
             total = quantity.parse(capacity[resource])
             threshold = EvictionThreshold(signal, str(config["evictionHard"].get(signal, 0)))
             left = total - get_reserved(config, resource) - threshold.of(int(total))
-            family = quantity.DECIMAL if resource == "cpu" else quantity.BINARY
+            family = quantity.BINARY if resource == "memory" else quantity.DECIMAL
             allocatable[resource] = quantity.format_quantity(max(left, Fraction()), family)
     return allocatable
 

@@ -281,9 +281,11 @@ class EvictionManager:
             files = disk.volumes.get(contents.get_host_path(worker.pod, volume)) if limit else None
             if files and sum(map(get_size, files.values())) > quantity.to_whole_units(limit):
                 return f'Usage of EmptyDir volume "{volume["name"]}" exceeds the limit "{limit}". '
+        specs = {one["name"]: one for one in _list_lasting_containers(worker.pod)}
         for container in self.list_running_containers(worker):
-            entry = container_actions.find_container(worker.pod, container.config.name)
-            limit = get(entry[0], "resources", "limits", "ephemeral-storage") if entry else None
+            limit = get(
+                specs.get(container.config.name), "resources", "limits", "ephemeral-storage"
+            )
             process = container.process
             if limit is None or process is None:
                 continue
@@ -315,8 +317,14 @@ def _has_storage_limit(pod: Obj) -> bool:
     """Check whether a pod has an ephemeral storage limit or an emptyDir size limit."""
     return any(get(volume, "emptyDir", "sizeLimit") for volume in contents.get_volumes(pod)) or any(
         get(container, "resources", "limits", "ephemeral-storage")
-        for container in container_actions.get_regular_containers(pod)
+        for container in _list_lasting_containers(pod)
     )
+
+
+def _list_lasting_containers(pod: Obj) -> list[Obj]:
+    """Return a pod's regular containers and sidecars, whose storage limits are enforced."""
+    sidecars = filter(container_actions.is_sidecar, container_actions.init_containers(pod))
+    return [*container_actions.get_regular_containers(pod), *sidecars]
 
 
 def _get_request(pod: Obj, resource: str) -> int:

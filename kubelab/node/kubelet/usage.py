@@ -45,7 +45,7 @@ PodUsage = tuple[str, str, tuple[tuple[str, int, int, int], ...]]
 
 def get_cpu_config(worker: PodWorker, resources: Obj) -> CpuConfig:
     """Return the CPU settings for a container of a pod, given the container's resources."""
-    pod, kubelet = worker.pod, worker.kubelet
+    pod, kubelet = worker.resizing.pod, worker.kubelet
     node = kubelet.node.node or kubelet.manifest
     allocatable = get(node, "status", "allocatable", "cpu") or node_status.CAPACITY["cpu"]
     limit = get(resources, "limits", "cpu") or get(pod, "spec", "resources", "limits", "cpu")

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections import Counter
 from typing import Any
 
-from kubelab.api import quantity
+from kubelab.api import kinds, quantity
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.errors import ApiError
 from kubelab.api.helpers import quotas
@@ -109,13 +109,11 @@ def _without_volumes(pod: Obj, names: list[str]) -> Obj:
 
 def _get_quota_headroom(moment: Any, pod: Obj) -> list[tuple[int, str, str]]:
     """Return how many more pods each quota allows, with the quota and resource names."""
-    headroom = []
+    headroom, kind = [], kinds.get_by_qualified_name("v1/Pod")
     for quota in moment.list("ResourceQuota", namespace_of(pod)):
         used = get(quota, "status", "used", default={})
         for resource, hard in get(quota, "spec", "hard", default={}).items():
-            counts = quotas.get_kind_for_resource(resource) == "v1/Pod" and quotas.matches_scopes(
-                pod, quota
-            )
+            counts = quotas.is_counted(kind, resource) and quotas.matches_scopes(kind, pod, quota)
             if counts and (each := quotas.get_pod_usage(pod, resource)):
                 left = quantity.parse(hard) - quantity.parse(used.get(resource, "0"))
                 headroom.append((max(0, left // each), name_of(quota), resource))

@@ -9,6 +9,7 @@ from typing import Any
 from kubelab.api.formats import manifests
 from kubelab.api.names import validate_label_value, validate_qualified_name
 from kubelab.api.objects import Obj, name_of, namespace_of
+from kubelab.node.kubelet.node.node_status import DISK_BYTES
 from kubelab.tools.standins.invocation import CommandError
 from kubelab.tools.standins.local_cluster import LocalCluster, PortMapping
 from kubelab.tools.standins.tool import Session, parse_number
@@ -16,7 +17,7 @@ from kubelab.tools.standins.tool import Session, parse_number
 MANIFESTS = Path(__file__).with_name("manifests")
 MAX_NODES = 30
 MAX_MAPPED_PORTS = 200
-RESOURCES = {"cpu": "4", "memory": "8Gi", "pods": "110", "ephemeral-storage": "100Gi"}
+RESOURCES = {"cpu": "4", "memory": "8Gi", "pods": "110", "ephemeral-storage": DISK_BYTES}
 DEFAULT_CLASS_ANNOTATION = "storageclass.kubernetes.io/is-default-class"
 READY_TIMEOUT_SECONDS = 60
 NETWORK_NOTE = "kubelab's own network is used, and it enforces NetworkPolicies."

@@ -25,6 +25,8 @@ NOT_SIMULATED = {
     "PodTolerationRestriction",
 }
 LOGGED = [line.rpartition(" ")[2].rstrip(".").split(",") for line in LOG]
+# This one is newer than the log. Its place is from pkg/kubeapiserver/options/plugins.go in 1.37.
+LOGGED[1].insert(LOGGED[1].index("ValidatingAdmissionPolicy"), "PodResizeValidator")
 EXPECTED_ROWS = [
     [name for name in LOGGED[0] if name not in NOT_SIMULATED],
     [name for name in LOGGED[1] if name not in NOT_SIMULATED | ONLY_MUTATING],

@@ -161,6 +161,15 @@ MUTATING = {
     "AlwaysDeny": Case("denying all", post(CONFIG_MAPS), (), REFUSED),
 }
 VALIDATING = {
+    "PodResizeValidator": Case(
+        "enough allocatable resources",
+        patch(f"{PODS}/a/resize", spec={"resources": {"requests": {"cpu": "1000"}}}),
+        (
+            post("/api/v1/nodes", status={"allocatable": {"cpu": "4"}}),
+            pod(nodeName="a", resources={"requests": {"cpu": "100m"}}),
+        ),
+        UPDATE_REFUSED,
+    ),
     "NamespaceExists": Case("not found", post(MISSING), (), (404, 201), ("NamespaceLifecycle",)),
     "LimitRanger": Case(
         "maximum storage",

@@ -20,7 +20,13 @@ from typing import TYPE_CHECKING
 from kubelab.api import errors
 from kubelab.api.kinds import CustomKind
 from kubelab.api.objects import EMPTY, Obj
-from kubelab.control_plane.apiserver.admission import admission, dynamic, matching, plugins
+from kubelab.control_plane.apiserver.admission import (
+    admission,
+    dynamic,
+    matching,
+    plugins,
+    podresize,
+)
 from kubelab.control_plane.apiserver.admission import enabled_plugins as optional
 from kubelab.control_plane.apiserver.admission.defaulttolerationseconds import (
     add_default_tolerations,
@@ -84,6 +90,7 @@ VALIDATING = (
     Plugin("CertificateSigning", plugins.check_signer, f"UPDATE {CSR}/status"),
     Plugin("CertificateSubjectRestriction", plugins.check_subject, f"CREATE {CSR}"),
     Plugin("DenyServiceExternalIPs", optional.deny_external_ips, *SERVICES),
+    Plugin("PodResizeValidator", podresize.check_pod_resize, RESIZE),
     Plugin("ValidatingAdmissionPolicy", dynamic.run_validating_policies, "*"),
     Plugin("ValidatingAdmissionWebhook", dynamic.run_validating_webhooks, "*"),
     Plugin("ResourceQuota", admission.check_quotas, *WRITES),
@@ -97,8 +104,9 @@ DEFAULT_PLUGINS = (
     "Priority", "DefaultTolerationSeconds", "DefaultStorageClass", "StorageObjectInUseProtection",
     "PersistentVolumeClaimResize", "RuntimeClass", "CertificateApproval", "CertificateSigning",
     "ClusterTrustBundleAttest", "CertificateSubjectRestriction", "DefaultIngressClass",
-    "PodTopologyLabels", "MutatingAdmissionPolicy", "MutatingAdmissionWebhook",
-    "ValidatingAdmissionPolicy", "ValidatingAdmissionWebhook", "ResourceQuota",
+    "PodTopologyLabels", "PodResizeValidator", "MutatingAdmissionPolicy",
+    "MutatingAdmissionWebhook", "ValidatingAdmissionPolicy", "ValidatingAdmissionWebhook",
+    "ResourceQuota",
 )  # fmt: skip
 OPTIONAL_PLUGINS = (
     "AlwaysAdmit", "AlwaysDeny", "AlwaysPullImages", "DenyServiceExternalIPs", "EventRateLimit",

@@ -21,7 +21,9 @@ from kubelab.api.helpers.security_profiles import (
     SECCOMP_POD_ANNOTATION,
     iter_containers,
 )
+from kubelab.api.helpers.sysctls import is_safe_sysctl
 from kubelab.api.objects import EMPTY, NOTHING, Obj, get, memoize_by_identities
+from kubelab.api.release import CURRENT
 
 PREFIX = "pod-security.kubernetes.io/"
 LEVELS = ("privileged", "baseline", "restricted")
@@ -40,21 +42,6 @@ CAPABILITIES = (
     "SETUID",
     "SYS_CHROOT",
 )
-# The safe sysctls, each with the minor version that first allowed it.
-SYSCTLS = {
-    "kernel.shm_rmid_forced": 0,
-    "net.ipv4.ip_local_port_range": 0,
-    "net.ipv4.tcp_syncookies": 0,
-    "net.ipv4.ping_group_range": 0,
-    "net.ipv4.ip_unprivileged_port_start": 0,
-    "net.ipv4.ip_local_reserved_ports": 27,
-    "net.ipv4.tcp_keepalive_time": 29,
-    "net.ipv4.tcp_fin_timeout": 29,
-    "net.ipv4.tcp_keepalive_intvl": 29,
-    "net.ipv4.tcp_keepalive_probes": 29,
-    "net.ipv4.tcp_rmem": 32,
-    "net.ipv4.tcp_wmem": 32,
-}
 VOLUMES = (
     "configMap",
     "csi",
@@ -74,7 +61,6 @@ SELINUX = {
     "container_kvm_t": 0,
     "container_engine_t": 31,
 }
-LATEST_MINOR = 36
 
 
 class CheckInput(NamedTuple):
@@ -418,7 +404,7 @@ def _check_selinux_options(pod: CheckInput) -> str:
 
 def _check_sysctls(pod: CheckInput) -> str:
     sysctls = get(pod.spec, "securityContext", "sysctls", default=NOTHING)
-    bad = [row["name"] for row in sysctls if SYSCTLS.get(row["name"], LATEST_MINOR + 1) > pod.minor]
+    bad = [row["name"] for row in sysctls if not is_safe_sysctl(row["name"], pod.minor)]
     return f"forbidden sysctls ({', '.join(bad)})" if bad else ""
 
 
@@ -483,7 +469,8 @@ def find_violations(
     if not CHECKS[level]:
         return []
     match = re.fullmatch(r"v1\.([0-9]{1,9})", version)
-    pod = CheckInput(spec, annotations, min(int(match[1]), LATEST_MINOR) if match else LATEST_MINOR)
+    minor = min(int(match[1]), CURRENT.number) if match else CURRENT.number
+    pod = CheckInput(spec, annotations, minor)
     checks = [check for check in CHECKS[level] if check.since <= pod.minor]
     overridden = [check.overrides for check in checks]
     return [

@@ -15,6 +15,8 @@ from typing import TYPE_CHECKING
 
 from kubelab.api import quantity
 from kubelab.api.helpers import quotas
+from kubelab.api.helpers.podresources import has_pod_level_resources
+from kubelab.api.kinds import Kind
 from kubelab.api.objects import EMPTY, NOTHING, Obj, get, key_of, name_of
 from kubelab.control_plane.apiserver.handlers.pending import PendingRequest
 from kubelab.sim.kernel import SECOND
@@ -23,7 +25,8 @@ from kubelab.sim.records.passages import Actor, Stage
 if TYPE_CHECKING:
     from kubelab.control_plane.apiserver.server import APIServer
 
-# If a quota limits one of these resources, every container must specify it.
+# If a quota limits one of these resources, every container must specify it, unless the pod has
+# any pod-level resource.
 COMPUTE = ("cpu", "memory", "requests.cpu", "requests.memory", "limits.cpu", "limits.memory")
 RESERVATION_TTL_NS = 2 * SECOND
 NANO = 10**9
@@ -34,8 +37,7 @@ def check_quotas(server: APIServer, pending: PendingRequest, obj: Obj, old: Obj 
 
     For an update from `old`, only increases in usage count.
     """
-    route = pending.route
-    kind, namespace = f"{route.kind.api_version}/{route.kind.kind}", route.namespace
+    kind, namespace = pending.route.kind, pending.route.namespace
     namespace_quotas = server.caches["/registry/resourcequotas/"].list_objects(namespace)
     reservations: list[tuple[str, dict[str, Fraction]]] = []
     for quota in namespace_quotas:
@@ -48,7 +50,7 @@ def check_quotas(server: APIServer, pending: PendingRequest, obj: Obj, old: Obj 
             continue
         actor = Actor("ResourceQuota", "ResourceQuota", name_of(quota))
         pending.progress.enter(Stage.VALIDATING, actor)
-        missing = _describe_missing_resources(obj, quota) if kind == "v1/Pod" else ""
+        missing = _describe_missing_resources(obj, quota) if quotas.is_pod(kind) else ""
         if missing:
             return f"failed quota: {name_of(quota)}: must specify {missing}"
         problem = _describe_excess(server, pending, quota, obj, use)
@@ -62,30 +64,25 @@ def check_quotas(server: APIServer, pending: PendingRequest, obj: Obj, old: Obj 
     return ""
 
 
-def _compute_usage(kind: str, obj: Obj, quota: Obj) -> dict[str, Fraction]:
+def _compute_usage(kind: Kind, obj: Obj, quota: Obj) -> dict[str, Fraction]:
     """Return the object's usage of each resource that a quota limits."""
-    use: dict[str, Fraction] = {}
-    for resource in get(quota, "spec", "hard", default=EMPTY):
-        if quotas.get_kind_for_resource(resource) != kind:
-            continue
-        if kind != "v1/Pod":
-            use[resource] = quotas.get_object_usage(obj, resource)
-        elif resource.startswith("count/"):
-            use[resource] = Fraction(1)
-        elif quotas.matches_scopes(obj, quota):
-            use[resource] = quotas.get_pod_usage(obj, resource)
-    return use
+    hard = get(quota, "spec", "hard", default=EMPTY)
+    resources = [resource for resource in hard if quotas.is_counted(kind, resource)]
+    if not resources or not quotas.matches_scopes(kind, obj, quota):
+        return {}
+    get_usage = quotas.get_pod_usage if quotas.is_pod(kind) else quotas.get_object_usage
+    return {resource: get_usage(obj, resource) for resource in resources}
 
 
 def _describe_missing_resources(pod: Obj, quota: Obj) -> str:
     """List the required resources that containers omit, formatted for the error message."""
+    if has_pod_level_resources(pod):
+        return ""
     missing = []
     for resource in sorted(get(quota, "spec", "hard", default=EMPTY)):
         if resource not in COMPUTE:
             continue
         part, _, name = resource.rpartition(".")
-        if get(pod, "spec", "resources", part or "requests", name) is not None:
-            continue
         names = [
             container["name"]
             for field in ("containers", "initContainers")

@@ -1,4 +1,4 @@
-"""The `resize` subresource of pods, which changes the CPU and memory of running containers.
+"""The `resize` subresource of pods, which changes the CPU and memory of a running pod.
 
 Upstream: podResizeStrategy in pkg/registry/core/pod/strategy.go, and ValidatePodResize.
 """
@@ -37,7 +37,8 @@ def _drop_non_resize_updates(old: Obj, new: Obj) -> Obj:
     """
     if any(_validate_container_order(old, new)):
         return new
-    spec: Obj = merge_fields(old, resources=new.get("resources"))
+    # A client that does not know pod-level resources omits them, which keeps them.
+    spec: Obj = merge_fields(old, resources=new.get("resources", old.get("resources")))
     for field in FIELDS:
         containers = [
             merge_fields(
@@ -71,6 +72,7 @@ def validate_pod_resize(old: Obj, new: Obj) -> Iterator[FieldError]:
     if qos.compute_pod_qos(before) != qos.compute_pod_qos(after):
         text = "Pod QOS Class may not change as a result of resizing"
         errors.append(invalid_value("spec", qos.compute_pod_qos(before), text))
+    errors += _validate_pod_level_resize(before, after)
     if order_errors := list(_validate_container_order(before, after)):
         yield from (*errors, *order_errors)
         return
@@ -85,26 +87,36 @@ def validate_pod_resize(old: Obj, new: Obj) -> Iterator[FieldError]:
         yield not_allowed("spec", MUTABLE)
 
 
-def _validate_no_removal(old_container: Any, new_container: Any, path: str) -> Iterator[FieldError]:
-    """Reject the removal of a container's requests or limits."""
+def _validate_pod_level_resize(old: Obj, new: Obj) -> Iterator[FieldError]:
+    yield from _validate_no_removal(old, new, "spec.resources", "pod-level resource")
+    if _copy_resources(new, old)["resources"] != _copy_resources(old, old)["resources"]:
+        yield not_allowed("spec", f"{MUTABLE} at pod-level")
+
+
+def _validate_no_removal(
+    old: Any, new: Any, path: str, noun: str = "resource"
+) -> Iterator[FieldError]:
+    """Reject the removal of the requests or limits of a container or a pod's spec."""
     for part in ("requests", "limits"):
-        now = get(new_container, "resources", part, default=EMPTY)
-        if any(name not in now for name in get(old_container, "resources", part, default=EMPTY)):
-            yield not_allowed(f"{path}.{part}", f"resource {part} cannot be removed")
+        now = get(new, "resources", part, default=EMPTY)
+        if any(name not in now for name in get(old, "resources", part, default=EMPTY)):
+            yield not_allowed(f"{path}.{part}", f"{noun} {part} cannot be removed")
 
 
 def _copy_resizable_resources(spec: Any, pattern: Any) -> Any:
-    """Return a spec with its resizable resources replaced by those of another spec."""
-    out = dict(spec)
+    """Return a spec with its containers' resizable resources replaced by those of another spec."""
+    # The pod-level resources have their own check.
+    out = {**spec, "resources": None}
     for field in FIELDS:
         if field in spec:
             pairs = zip(spec[field], pattern.get(field) or NOTHING, strict=False)
-            out[field] = [_copy_container_resources(container, other) for container, other in pairs]
+            out[field] = [_copy_resources(container, other) for container, other in pairs]
             out[field] += list(spec[field][len(out[field]) :])
     return Obj(out)
 
 
-def _copy_container_resources(container: Any, other: Any) -> Any:
+def _copy_resources(container: Any, other: Any) -> Any:
+    """Return a container or a pod's spec with the CPU and memory of another."""
     resources: dict[str, Any] = {}
     own, source = container.get("resources") or EMPTY, other.get("resources") or EMPTY
     for part in ("limits", "requests"):

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.api import errors, fielderrors
 from kubelab.api.helpers import security_profiles
+from kubelab.api.helpers.cordons import CORDON_EVENT_REASONS
 from kubelab.api.kinds import CustomKind, Kind
 from kubelab.api.objects import (
     EMPTY,
@@ -131,6 +132,9 @@ def plan_create(
         # Recorded attempts refer to generated names, so these accounts and the APIService of the
         # Gateway add-on's second version must not shift them.
         chance = server.world.get_rng(f"{server.name}/roles")
+    elif kind.built_in_name == "Event" and obj.get("reason") in CORDON_EVENT_REASONS:
+        # Nor must these Events, which would rename the pods that a drain replaces.
+        chance = server.world.get_rng(f"{server.name}/cordons")
     metadata = merge_fields(
         obj["metadata"],
         name=obj["metadata"].get("name") or name,

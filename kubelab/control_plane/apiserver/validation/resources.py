@@ -9,7 +9,6 @@ Upstream: validateResourceRequirements and validatePodResources in pkg/apis/core
 from __future__ import annotations
 
 from collections.abc import Callable
-from fractions import Fraction
 from typing import Any
 
 from kubelab.api import quantity
@@ -20,6 +19,8 @@ from kubelab.api.fielderrors import (
     unsupported,
     value_not_found,
 )
+from kubelab.api.helpers.podresources import format_amount, get_pod_requests
+from kubelab.api.objects import get
 from kubelab.control_plane.apiserver.validation import formats
 from kubelab.control_plane.apiserver.validation.meta import Errors, iter_invalid_errors
 from kubelab.sim.tree import EMPTY
@@ -153,6 +154,13 @@ def _validate_request_within_limit(name: str, value: Any, limits: Any, field: st
         yield required(f"{field}.limits", "Limit must be set for non overcommitable resources")
 
 
+def _get_request_family(spec: Any, name: str) -> str:
+    """Return the suffix family of the first request for a resource, in which a sum is written."""
+    containers = (*(spec.get("containers") or ()), *(spec.get("initContainers") or ()))
+    amounts = (get(container, "resources", "requests", name) for container in containers)
+    return quantity.get_suffix_family(next(filter(None, amounts), "0"))
+
+
 def validate_pod_resources(spec: Any, field: str) -> Errors:
     """Validate pod-level requests and limits against those of the containers."""
     requirements = spec.get("resources")
@@ -163,18 +171,14 @@ def validate_pod_resources(spec: Any, field: str) -> Errors:
         yield not_allowed(f"{field}.claims", message)
     yield from validate_resource_requirements(requirements, field, (), _validate_pod_resource_name)
     containers = spec.get("containers") or ()
-    together: dict[str, list[Any]] = {}
-    for container in containers:
-        for name, value in ((container.get("resources") or EMPTY).get("requests") or {}).items():
-            if name.startswith(_OF_PODS):
-                together.setdefault(name, []).append(value)
     requests, limits = requirements.get("requests") or EMPTY, requirements.get("limits") or EMPTY
-    for name, values in together.items():
-        total = sum((quantity.parse(value) for value in values), Fraction(0))
-        if total > quantity.parse(requests.get(name, "0")):
-            text = quantity.format_quantity(total, quantity.get_suffix_family(values[0]))
+    together = get_pod_requests({"spec": spec}, pod_level=False, overhead=False)
+    for name, amount in together.items():
+        # Only a pod gets default requests, so a template can lack one.
+        if name in requests and amount > quantity.milli_value(requests[name]):
+            text = format_amount(name, amount, _get_request_family(spec, name))
             message = f"must be greater than or equal to aggregate container requests of {text}"
-            yield invalid_value(f"{field}.requests[{name}]", requests.get(name, "0"), message)
+            yield invalid_value(f"{field}.requests[{name}]", requests[name], message)
     for index, container in enumerate(containers):
         for name, value in ((container.get("resources") or EMPTY).get("limits") or {}).items():
             if name in limits and quantity.compare(value, limits[name]) > 0:

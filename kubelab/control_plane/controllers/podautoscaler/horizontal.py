@@ -13,10 +13,9 @@ Upstream: pkg/controller/podautoscaler/horizontal.go.
 
 from __future__ import annotations
 
-from itertools import chain
 from typing import Any
 
-from kubelab.api import kinds, quantity
+from kubelab.api import quantity
 from kubelab.api.client.controller import Controller, subject_of
 from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import NOTHING, Obj, freeze, get, key_of, namespace_of, uid_of, with_
@@ -41,7 +40,6 @@ from kubelab.sim.kernel import SECOND, round_up_to_tick
 from kubelab.sim.records.reason_names import DecisionReason, Reason
 
 KIND = "autoscaling/v2/HorizontalPodAutoscaler"
-DEFINITION = "apiextensions.k8s.io/v1/CustomResourceDefinition"
 PERIOD_SECONDS = 15.0
 POD_METRICS_PATH = "/apis/metrics.k8s.io/v1beta1/namespaces/{}/pods"
 RESOURCE_METRIC_TYPES = ("Resource", "ContainerResource")
@@ -100,19 +98,13 @@ class HorizontalController(Controller):
         self._schedule_next_check(scaler)
         ref = scaler["spec"]["scaleTargetRef"]
         group = ref.get("apiVersion", "").rpartition("/")[0]
-        kind = self._find_kind(group, ref["kind"])
+        kind = self.process.find_kind(ref)
         if kind is None:
             text = f'no matches for kind "{ref["kind"]}" in group "{group}"'
             self._report_failed_get_scale(scaler, text)
             return
         path = build_url(kind, namespace_of(scaler), ref["name"], "scale")
         self.request("GET", path, "scale_read", key, path)
-
-    def _find_kind(self, group: str, name: str) -> kinds.Kind | None:
-        """Look up a built-in or custom kind. As upstream, the reference's version is ignored."""
-        custom = filter(None, map(kinds.from_definition, self.process.informer(DEFINITION)))
-        served = chain(kinds.ALL, custom)
-        return next((one for one in served if (one.group, one.kind) == (group, name)), None)
 
     def _note_reading(self, scaler: Obj, reading: Reading) -> None:
         """Record the result of a check, even of one that has failed."""

@@ -12,6 +12,7 @@ Upstream: pkg/controller/statefulset/stateful_set_control.go.
 
 from __future__ import annotations
 
+from collections.abc import Container
 from typing import Any
 
 from kubelab.api.client.controller import subject_of
@@ -115,9 +116,13 @@ class StatefulSetController(PodOwners):
         pods_by_ordinal = {get_ordinal(pod): pod for pod in pods}
         desired = owner["spec"].get("replicas", 1)
         self.note(desired=desired, current=len(pods), act="—")
+        # The pods that this sync deletes.
+        self.deleted: list[str] = []
         if not is_terminating(owner):
             self._update_stateful_set(owner, pods_by_ordinal, current, update)
-        status = self.calculate_status(owner, pods, name_of(current), name_of(update))
+        # If the count selects the revision, it must drop before a deleted pod is created again.
+        leaving = self.deleted if _is_counting_down(owner) else ()
+        status = self.calculate_status(owner, pods, name_of(current), name_of(update), leaving)
         if status != owner.get("status"):
             self.report_status(with_(owner, ("status",), status))
         live = [get_pod_revision(pod) for pod in pods]
@@ -299,7 +304,7 @@ class StatefulSetController(PodOwners):
         if not self._ensure_claims(owner, ordinal, new=True):
             return
         name = f"{name_of(owner)}-{ordinal}"
-        old = is_rolling(owner) and ordinal - get_first_ordinal(owner) < get_partition(owner)
+        old = ordinal - get_first_ordinal(owner) < _count_old_ordinals(owner)
         revision = current if old else update
         template = get(revision, "data", "spec", "template")
         body = {name: value for name, value in template.items() if name != "$patch"}
@@ -366,6 +371,7 @@ class StatefulSetController(PodOwners):
 
     def _delete_pod(self, pod: Obj, reason: str) -> None:
         self.decide(reason, pod=name_of(pod))
+        self.deleted.append(name_of(pod))
         self.delete("v1/Pod", namespace_of(pod), name_of(pod), "on_pod_deleted", name_of(pod))
 
     def on_pod_deleted(self, response: Response, name: str) -> None:
@@ -415,17 +421,19 @@ class StatefulSetController(PodOwners):
             else:
                 self.hold(Reason.MAX_UNAVAILABLE, on=on, least=least, unavailable=limit)
 
-    def calculate_status(self, owner: Obj, pods: list[Obj], current: str, update: str) -> Obj:
-        """Calculate the status from the current pods."""
+    def calculate_status(
+        self, owner: Obj, pods: list[Obj], current: str, update: str, leaving: Container[str] = ()
+    ) -> Obj:
+        """Calculate the status from the current pods. Those in `leaving` count as terminating."""
         now = self.process.now
-        live_pods = [pod for pod in pods if not is_terminating(pod)]
+        live_pods = [pod for pod in pods if not is_terminating(pod) and name_of(pod) not in leaving]
         counts = {
             "readyReplicas": sum(is_running_and_ready(pod) for pod in pods),
             "currentReplicas": sum(get_pod_revision(pod) == current for pod in live_pods),
             "updatedReplicas": sum(get_pod_revision(pod) == update for pod in live_pods),
         }
         full = counts["updatedReplicas"] == counts["readyReplicas"] == len(pods)
-        if is_rolling(owner) and full and len(pods) == owner["spec"].get("replicas", 1):
+        if full and len(pods) == owner["spec"].get("replicas", 1):
             current, counts["currentReplicas"] = update, counts["updatedReplicas"]
         status: dict[str, Any] = {
             "observedGeneration": owner["metadata"].get("generation", 0),
@@ -437,3 +445,18 @@ class StatefulSetController(PodOwners):
             "availableReplicas": sum(is_available(owner, pod, now) for pod in pods),
         }
         return freeze(status)  # type: ignore[no-any-return]
+
+
+def _is_counting_down(owner: Obj) -> bool:
+    """Check whether a set rolls without a `rollingUpdate` block, and so without a partition."""
+    return is_rolling(owner) and get(owner, "spec", "updateStrategy", "rollingUpdate") is None
+
+
+def _count_old_ordinals(owner: Obj) -> int:
+    """Return how many of the lowest ordinals are created with the current revision.
+
+    Upstream: newVersionedStatefulSetPod.
+    """
+    if _is_counting_down(owner):
+        return int(get(owner, "status", "currentReplicas", default=0))
+    return get_partition(owner) if is_rolling(owner) else 0

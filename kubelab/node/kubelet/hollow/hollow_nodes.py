@@ -17,6 +17,7 @@ from typing import Any
 from zlib import crc32
 
 from kubelab.api.client.events import EventRecord, EventSource, Occurrence, build_event
+from kubelab.api.helpers.cordons import CORDON_EVENT_REASONS, is_cordoned
 from kubelab.api.kinds import get_by_qualified_name
 from kubelab.api.objects import (
     EMPTY,
@@ -114,6 +115,8 @@ class HollowNodes(OnDemandNodes):
         self.opened: Obj = EMPTY
         # Nodes whose reported status may be out of date, for example after an image pull.
         self.changed: dict[str, None] = {}
+        # The nodes that were cordoned or uncordoned since their last check.
+        self.toggled: dict[str, None] = {}
         self.booted_ns = self.now
         self.beats_ns = self.now + REGISTERED_NS + round(RENEW_SECONDS * SECOND)
         super().start()
@@ -198,6 +201,8 @@ class HollowNodes(OnDemandNodes):
         """
         written_ns, names = self.reports[number]
         names = {name: None for name in names if name in self.played}
+        for name in [name for name in self.toggled if name in names]:
+            self._record_cordon_event(name)
         old = self.now - written_ns >= REPORT_NS
         due = names if old else {name: None for name in names if self._has_status_changed(name)}
         rest = {name: None for name in names if name not in due}
@@ -210,6 +215,13 @@ class HollowNodes(OnDemandNodes):
             self._report_status(name)
         if due:
             self._schedule_report(self.now, due, next_ns)
+
+    def _record_cordon_event(self, name: str) -> None:
+        del self.toggled[name]
+        node = self.informers["nodes"].get(name)
+        reason = CORDON_EVENT_REASONS[is_cordoned(node)]
+        row = self.now, reason, format_status_change_message(name, reason)
+        self._record_events(build_node_reference(name, uid_of(node)), name, [row])
 
     def _get_images_on(self, name: str) -> list[ImageStatus]:
         """Return the images that are currently on a node."""
@@ -254,7 +266,7 @@ class HollowNodes(OnDemandNodes):
     def routine(self, verb: str, args: tuple[Any, ...]) -> RoutineTimer | None:
         if verb == "renew_leases":
             return RoutineTimer(round(RENEW_SECONDS * SECOND), free=True)
-        if verb == "report_nodes" and not self.changed:
+        if verb == "report_nodes" and not (self.changed or self.toggled):
             written_ns, _ = self.reports[args[0]]
             return RoutineTimer(
                 round(STATUS_SECONDS * SECOND), marks=(written_ns + REPORT_NS, REPORT_NS)
@@ -279,6 +291,12 @@ class HollowNodes(OnDemandNodes):
         if old is None:
             for address in node_status.get_internal_ips(new):
                 self.addresses[address] = name_of(new)
+        if name_of(new) in self.played and is_cordoned(old) != is_cordoned(new):
+            # A change that is undone before the next check leaves no Event.
+            if name_of(new) in self.toggled:
+                del self.toggled[name_of(new)]
+            else:
+                self.toggled[name_of(new)] = None
         rows = get(new, "status", "conditions", default=NOTHING)
         if name_of(new) in self.played and any(row["status"] == "Unknown" for row in rows):
             # The node was marked unreachable, so report its status at the next check.
@@ -538,7 +556,9 @@ class HollowNodes(OnDemandNodes):
         network = get(self.opened, "spec", "podCIDR", default="")
         status = get(self.opened, "status", default=EMPTY)
         times = self.booted_ns, written, self.beats_ns, self.beats_ns, host.pulls_until
-        return host, KubeletHandover(network, status, *times, certificates)
+        was_cordoned = is_cordoned(self.opened) != (node in self.toggled)
+        self.toggled.pop(node, None)
+        return host, KubeletHandover(network, status, *times, certificates, was_cordoned)
 
     def needed(self, sender: str, target: str, verb: str, args: tuple[Any, ...]) -> None:
         node = target.partition("/")[2]

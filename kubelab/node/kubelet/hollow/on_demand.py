@@ -39,6 +39,8 @@ class KubeletHandover(NamedTuple):
     pulls_until: int
     # The cached root CA ConfigMap of each namespace, with the time at which it was fetched.
     certificates: tuple[tuple[Obj, int], ...]
+    # Whether the node was cordoned at the last check.
+    was_cordoned: bool
 
 
 # Adds a node's components to a world, given its Node object and its number.

@@ -77,7 +77,7 @@ class ImageGC:
     def _get_capacity_bytes(self) -> int:
         status = get(self.kubelet.manifest, "status", default=EMPTY)
         capacity = get(status, "capacity", default=None) or node_status.CAPACITY
-        return quantity.to_whole_units(capacity.get("ephemeral-storage", "100Gi"))
+        return quantity.to_whole_units(capacity.get("ephemeral-storage", node_status.DISK_BYTES))
 
     def _free_space(self, wanted: int, running: dict[str, None]) -> None:
         """Delete images until `wanted` bytes have been freed."""

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 
 from kubelab.api.client.events import EventRecorder
 from kubelab.api.credentials.clientcmd import CONNECTION_FIELDS
+from kubelab.api.helpers.cordons import CORDON_EVENT_REASONS, is_cordoned
 from kubelab.api.helpers.origins import find_recovery_event, find_write_after
 from kubelab.api.helpers.podstatus import is_true
 from kubelab.api.objects import EMPTY, Obj, freeze, get, merge_fields
@@ -65,6 +66,8 @@ class NodeReporter:
         self.returned: int | None = None
         # The event of the first failed Lease renewal, for as long as renewals keep failing.
         self.first_failure_event: int | None = None
+        # Whether the node was cordoned at the last check. A restarted kubelet announces it again.
+        self.was_cordoned = False
         self.lease: Obj | None = None
         # Whether the last attempt to register the node or to renew its Lease failed.
         self.failing = False
@@ -136,6 +139,7 @@ class NodeReporter:
         kubelet.kernel.install_kubelet_chains()
         self.registered = True
         self.reported, self.reported_ns = get(self.node, "status", default=EMPTY), kubelet.now
+        self.was_cordoned = is_cordoned(self.node) if since is None else since.was_cordoned
         if since is not None:
             # A former hollow node keeps its status and reporting schedule.
             self.reported, self.reported_ns = since.reported, since.reported_ns
@@ -188,6 +192,8 @@ class NodeReporter:
             self.kubelet.after(RETRY_SECONDS, "register", background=True)
             return
         self.reported = get(response.body, "status", default=EMPTY)
+        if self.saved_report_ns:
+            self.was_cordoned = is_cordoned(response.body)
         # Mark the status as stale so that it is sent again.
         self.reported_ns = self.saved_report_ns or self.kubelet.now - REPORT_NS
         self.begin()
@@ -300,6 +306,9 @@ class NodeReporter:
     def sync_node_status(self) -> None:
         """Send the node's status if it has changed or is stale."""
         kubelet = self.kubelet
+        if self._has_cordon_changed():
+            self.was_cordoned = not self.was_cordoned
+            self.record_status_change(CORDON_EVENT_REASONS[self.was_cordoned])
         old = not self.reported or kubelet.now - self.reported_ns >= REPORT_NS
         images = tuple(kubelet.runtime.images.images.values())
         basis = (self.observe_node(), kubelet.manifest, images, tuple(sorted(self.in_use)))
@@ -363,6 +372,9 @@ class NodeReporter:
             reply="node.on_status_patched",
         )
 
+    def _has_cordon_changed(self) -> bool:
+        return self.node is not None and is_cordoned(self.node) != self.was_cordoned
+
     # Attached volumes.
 
     def list_attached_volumes(self) -> Sequence[Obj]:
@@ -395,7 +407,7 @@ class NodeReporter:
             return RoutineTimer(
                 round(RENEW_SECONDS * SECOND), self.kubelet.login_ends or None, free=True
             )
-        must_report = not self.basis or not self.reported_ns
+        must_report = not self.basis or not self.reported_ns or self._has_cordon_changed()
         if verb == "report_node" and not must_report and not self.observe_node().pressures:
             gc = self.kubelet.image_gc
             ends = None if gc.is_below_threshold() else gc.looked_ns + PERIOD_NS

@@ -21,10 +21,12 @@ from kubelab.node.runtime.filesystem.disk import KERNEL_VERSION, OS_IMAGE, get_m
 
 PORT = 10250
 LEASE, LEASE_NAMESPACE, LEASE_SECONDS = "coordination.k8s.io/v1/Lease", "kube-node-lease", 40
+# The kubelet reports the size of its disk, 100Gi, as a decimal number.
+DISK_BYTES = str(100 * 2**30)
 CAPACITY: Obj = freeze(
     {
         "cpu": "4",
-        "ephemeral-storage": "100Gi",
+        "ephemeral-storage": DISK_BYTES,
         "hugepages-1Gi": "0",
         "hugepages-2Mi": "0",
         "memory": "8Gi",

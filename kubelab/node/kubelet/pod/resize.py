@@ -4,7 +4,8 @@ A container has desired resources (`spec`), allocated resources (`allocatedResou
 resources (`resources` in its status). A resize that fits on the node is allocated as a whole. One
 that can never fit is Infeasible, and one that does not fit yet is Deferred and retried. The
 allocation is then applied to the containers, restarting those whose resize policy is
-RestartContainer.
+RestartContainer. Pod-level resources are allocated together with the containers', and a container
+without a limit of its own gets the pod's.
 
 Upstream: pkg/kubelet/allocation, and doPodResizeAction in kuberuntime_manager.go.
 """
@@ -20,6 +21,7 @@ from kubelab.node.kubelet import admission, usage
 from kubelab.node.kubelet.node import node_status
 from kubelab.node.kubelet.pod import container_actions
 from kubelab.node.kubelet.status import pod_resources
+from kubelab.node.kubelet.volume import contents
 from kubelab.node.runtime.cri.api import RUNNING, CallResult
 from kubelab.sim.kernel import SECOND
 
@@ -39,6 +41,9 @@ class PodResizer:
         # The allocated and actual resources of each container.
         self.allocated: dict[str, Obj] = {}
         self.actual: dict[str, Obj] = {}
+        # The allocated pod-level resources, and those that are in force for each container.
+        self.allocated_pod_level: Obj = EMPTY
+        self.actual_pod_level: dict[str, Obj] = {}
         # The reason and message of a pending resize, and the generation that is being applied.
         self.pending: tuple[str, str] | None = None
         self.in_progress = 0
@@ -48,6 +53,8 @@ class PodResizer:
     def pod(self) -> Obj:
         """The pod with its allocated resources in place of the desired ones."""
         result = self.worker.pod
+        if self.allocated and _get_pod_level(result) != self.allocated_pod_level:
+            result = with_(result, ("spec", "resources"), self.allocated_pod_level)
         for field in ("containers", "initContainers"):
             rows = get(result, "spec", field, default=NOTHING)
             if any(
@@ -80,9 +87,12 @@ class PodResizer:
             *container_actions.get_regular_containers(worker.pod),
         ]
         desired = {row["name"]: row.get("resources", EMPTY) for row in rows}
+        pod_level = _get_pod_level(worker.pod)
         if not self.allocated:
             self.allocated, self.actual = dict(desired), dict(desired)
-        if desired == self.allocated:
+            self.allocated_pod_level = pod_level
+            self.actual_pod_level = dict.fromkeys(desired, pod_level)
+        if desired == self.allocated and pod_level == self.allocated_pod_level:
             self.pending = None
             return
         self.pending = self._check_fit()
@@ -94,7 +104,7 @@ class PodResizer:
                 "Warning", f"Resize{reason}", f"Pod resize {reason}", worker.pod, message
             )
             return
-        self.allocated = desired
+        self.allocated, self.allocated_pod_level = desired, pod_level
         self.in_progress = get(worker.pod, "metadata", "generation", default=1)
         worker.kubelet.note(pod=worker.key, resizes=True)
         self._record_event("Normal", "ResizeStarted", "Pod resize started", worker.pod)
@@ -129,12 +139,14 @@ class PodResizer:
             name = container["name"]
             allocated, actual = self.resources_of(container)
             record = state.find_current_container(name)
-            if allocated == actual:
+            pod_level, old_pod_level = self.allocated_pod_level, self.actual_pod_level[name]
+            if allocated == actual and pod_level == old_pod_level:
                 continue
-            self.actual[name] = allocated
+            self.actual[name], self.actual_pod_level[name] = allocated, pod_level
             if record is None or record.state != RUNNING:
                 continue
-            if self._requires_restart(container, allocated, actual):
+            new, old = _inherit_limits(allocated, pod_level), _inherit_limits(actual, old_pod_level)
+            if self._requires_restart(container, new, old):
                 why = f"Container {name} resize requires restart"
                 return container_actions.ContainerAction(
                     container_actions.KILL, name, why, "resize"
@@ -147,6 +159,7 @@ class PodResizer:
                 record.id,
                 quantity.to_whole_units(limit) if limit is not None else 0,
                 usage.get_cpu_config(worker, allocated),
+                contents.get_pod_memory_limit(self.pod),
             )
             return container_actions.ContainerAction("update", name)
         if any(
@@ -212,6 +225,16 @@ class PodResizer:
         if self.in_progress:
             rows.append((CONDITION_TYPES[1], "True", "", ""))
         return rows
+
+
+def _get_pod_level(pod: Obj) -> Obj:
+    return pod["spec"].get("resources") or EMPTY
+
+
+def _inherit_limits(resources: Obj, pod_level: Obj) -> Obj:
+    """Return a container's resources with the pod's limits in place of those that it lacks."""
+    limits = {**(pod_level.get("limits") or EMPTY), **(resources.get("limits") or EMPTY)}
+    return Obj(resources, limits=Obj(limits))
 
 
 def _sort_resources(resources: Obj) -> Any:

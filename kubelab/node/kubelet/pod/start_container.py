@@ -163,7 +163,8 @@ class ContainerStarter:
             variables = tuple({**dict(variables), **device_variables}.items())
         environment = dict(variables)
         newest = worker.get_latest_containers().get(self.name)
-        limit = get(container, "resources", "limits", "memory")
+        allocated, _ = worker.resizing.resources_of(container)
+        limit = get(allocated, "limits", "memory")
         image = kubelet.runtime.images.get(container["image"])
         user = security_context.get_container_user(worker.pod, container, image)
         command, args = container.get("command") or (), container.get("args") or ()
@@ -205,11 +206,11 @@ class ContainerStarter:
             or "helm.sh/hook" in annotations_of(worker.pod),
             is_ephemeral=container in worker.pod["spec"].get("ephemeralContainers", ()),
             target=container.get("targetContainerName", ""),
-            cpu=usage.get_cpu_config(worker, worker.resizing.resources_of(container)[0]),
+            cpu=usage.get_cpu_config(worker, allocated),
             user=(user["uid"], user["gid"], tuple(user["supplementalGroups"])),
             capabilities=security_context.get_capabilities(container),
             privileged=security_context.is_privileged(container),
-            pod_memory_limit_bytes=contents.get_pod_memory_limit(worker.pod),
+            pod_memory_limit_bytes=contents.get_pod_memory_limit(worker.resizing.pod),
         )
 
     def _runs_to_completion(self) -> bool:

@@ -303,7 +303,8 @@ def build_mounts(
         if volume is None:
             continue
         kind = get_volume_type(volume)
-        read_only = bool(mount.get("readOnly")) or kind not in DIRECTORY_TYPES
+        is_flagged = mount.get("readOnly") or get(volume, "persistentVolumeClaim", "readOnly")
+        read_only = bool(is_flagged) or kind not in DIRECTORY_TYPES
         is_sized = is_memory_directory(volume)
         size = calculate_empty_dir_memory_size(pod, volume, allocatable) if is_sized else 0
         result.append(

@@ -408,14 +408,17 @@ class Runtime(
         call_id: int,
         container_id: str,
         memory_limit_bytes: int,
-        cpu: CpuConfig | None = None,
+        cpu: CpuConfig,
+        pod_memory_limit_bytes: int,
     ) -> None:
-        """Update the memory limit of a running container."""
+        """Update the limits of a running container."""
         container = self.containers.get(container_id)
         if container is not None:
             self.note(pod=container.pod, container=container.config.name, id=container_id[:12])
             container.config = container.config._replace(
-                memory_limit_bytes=memory_limit_bytes, cpu=cpu or container.config.cpu
+                memory_limit_bytes=memory_limit_bytes,
+                cpu=cpu,
+                pod_memory_limit_bytes=pod_memory_limit_bytes,
             )
             if container.process is not None:
                 container.process.update_cpu_usage()

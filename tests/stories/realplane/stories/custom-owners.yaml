@@ -1,0 +1,37 @@
+about: Quotas count custom objects, and a budget reads its pods' owner through the scale subresource
+steps:
+- create:
+  - {apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: flocks.owners.example.com}, spec: {group: owners.example.com, scope: Namespaced, names: {kind: Flock, plural: flocks}, versions: [{name: v1, served: true, storage: true, subresources: {scale: {specReplicasPath: .spec.size, statusReplicasPath: .status.size}}, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}, {name: v2, served: true, storage: false, subresources: {scale: {specReplicasPath: .spec.size, statusReplicasPath: .status.size}}, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]}}
+  - {apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: statefulsets.owners.example.com}, spec: {group: owners.example.com, scope: Namespaced, names: {kind: StatefulSet, plural: statefulsets}, versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]}}
+# The real controller discovers new kinds every 30 seconds.
+- sleep: 40
+- create: {apiVersion: v1, kind: ResourceQuota, metadata: {name: early}, spec: {hard: {count/flocks.owners.example.com: "2"}}}
+- sleep: 2
+- create: {apiVersion: owners.example.com/v1, kind: Flock, metadata: {name: a}, spec: {size: 2}}
+- create: {apiVersion: owners.example.com/v1, kind: StatefulSet, metadata: {name: plain}, spec: {replicas: 1}}
+- create: {apiVersion: v1, kind: ResourceQuota, metadata: {name: late}, spec: {hard: {count/flocks.owners.example.com: "5", count/statefulsets.apps: "0"}}}
+- kubectl: get quota
+- create:
+  - {apiVersion: owners.example.com/v2, kind: Flock, metadata: {name: b}}
+  - {apiVersion: owners.example.com/v1, kind: Flock, metadata: {name: c}}
+  - {apiVersion: owners.example.com/v1, kind: StatefulSet, metadata: {name: second}}
+- kubectl: get quota
+- delete: flocks.v1.owners.example.com/b
+- kubectl: get quota
+- create: {apiVersion: owners.example.com/v1, kind: Flock, metadata: {name: c}}
+- {get: flocks.v1.owners.example.com/a, keep: {FLOCK: metadata.uid}}
+- {get: statefulsets.v1.owners.example.com/plain, keep: {PLAIN: metadata.uid}}
+- create:
+  - {apiVersion: v1, kind: Pod, metadata: {name: a-1, labels: {app: a}, ownerReferences: &flock [{apiVersion: owners.example.com/v1, kind: Flock, name: a, uid: $FLOCK, controller: true}]}, spec: &spec {containers: [{name: c, image: nginx}]}}
+  - {apiVersion: v1, kind: Pod, metadata: {name: a-2, labels: {app: a}, ownerReferences: *flock}, spec: *spec}
+  - {apiVersion: v1, kind: Pod, metadata: {name: plain, labels: {app: plain}, ownerReferences: [{apiVersion: owners.example.com/v1, kind: StatefulSet, name: plain, uid: $PLAIN, controller: true}]}, spec: *spec}
+- until: pods/a-1 status.phase=Running
+- until: pods/a-2 status.phase=Running
+- until: pods/plain status.phase=Running
+- create:
+  - {apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: a}, spec: {maxUnavailable: 1, selector: {matchLabels: {app: a}}}}
+  - {apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: plain}, spec: {maxUnavailable: 1, selector: {matchLabels: {app: plain}}}}
+- see: poddisruptionbudgets
+- {post: pods/a-1/eviction, body: {apiVersion: policy/v1, kind: Eviction, metadata: {name: a-1}}}
+- see: poddisruptionbudgets
+- {post: pods/a-2/eviction, body: {apiVersion: policy/v1, kind: Eviction, metadata: {name: a-2}}}

@@ -1,0 +1,24 @@
+about: Pod-level resources in templates and quotas, and scopes that apply to a whole quota
+steps:
+- create:
+  - {apiVersion: apps/v1, kind: Deployment, metadata: {name: limits}, spec: {replicas: 0, selector: {matchLabels: {app: a}}, template: {metadata: {labels: {app: a}}, spec: {resources: {limits: {cpu: 500m, memory: 1Gi}}, containers: [{name: c, image: nginx, resources: {requests: {cpu: 100m, memory: 64Mi}}}]}}}}
+  - {apiVersion: v1, kind: Pod, metadata: {name: empty}, spec: {resources: {}, containers: [{name: c, image: nginx, resources: {requests: {cpu: 100m}}}]}}
+  - {apiVersion: v1, kind: Pod, metadata: {name: init}, spec: {resources: {requests: {cpu: 200m}}, initContainers: [{name: i, image: nginx, resources: {requests: {cpu: 300m}}}], containers: [{name: c, image: nginx, resources: {requests: {cpu: 100m}}}]}}
+  - {apiVersion: v1, kind: Pod, metadata: {name: sidecar}, spec: {resources: {requests: {memory: 100Mi}}, initContainers: [{name: i, image: nginx, restartPolicy: Always, resources: {requests: {memory: 64Mi}}}], containers: [{name: c, image: nginx, resources: {requests: {memory: 64Mi}}}]}}
+  - {apiVersion: v1, kind: ResourceQuota, metadata: {name: best}, spec: {hard: {count/pods: "0", count/configmaps: "0"}, scopes: [BestEffort]}}
+  - {apiVersion: v1, kind: ResourceQuota, metadata: {name: compute}, spec: {hard: {requests.cpu: "1", limits.memory: 1Gi}}}
+  - {apiVersion: v1, kind: ResourceQuota, metadata: {name: ending}, spec: {hard: {count/pods: "5", limits.cpu: "1"}, scopes: [Terminating]}}
+  - {apiVersion: v1, kind: ResourceQuota, metadata: {name: gold}, spec: {hard: {persistentvolumeclaims: "1"}, scopeSelector: {matchExpressions: [{scopeName: VolumeAttributesClass, operator: In, values: [gold]}]}}}
+- kubectl: get quota
+- create:
+  - {apiVersion: v1, kind: Pod, metadata: {name: pod-level}, spec: {resources: {requests: {cpu: 100m}}, containers: [{name: c, image: nginx}]}}
+  - {apiVersion: v1, kind: Pod, metadata: {name: whole}, spec: {containers: [{name: c, image: nginx, resources: {requests: {cpu: 100m}, limits: {memory: 64Mi}}}]}}
+  - {apiVersion: v1, kind: Pod, metadata: {name: partial}, spec: {containers: [{name: c, image: nginx, resources: {requests: {cpu: 100m}}}]}}
+  - {apiVersion: v1, kind: ConfigMap, metadata: {name: unscoped}}
+  - {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: plain}, spec: {storageClassName: "", accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
+  - {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: first}, spec: &gold {storageClassName: "", volumeAttributesClassName: gold, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
+  - {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: second}, spec: *gold}
+- kubectl: get quota
+- delete: resourcequotas/compute
+- sleep: 1
+- create: {apiVersion: v1, kind: Pod, metadata: {name: best}, spec: {containers: [{name: c, image: nginx}]}}

@@ -43,7 +43,7 @@ def to_lower(text: str) -> str:
 def join_sentences(clauses: Iterable[str]) -> str:
     """Make a sentence of each clause that is not empty."""
     sentences = [to_upper(one.strip().rstrip(".")) for one in clauses if one]
-    return " ".join(one if one.endswith("…") else f"{one}." for one in sentences)
+    return " ".join(one if one.endswith(("…", "?")) else f"{one}." for one in sentences)
 
 
 def merge_actions(groups: list[list[str]]) -> str:

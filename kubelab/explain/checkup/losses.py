@@ -1,21 +1,27 @@
-"""List what a cluster has that a changed fork of it lacks: pods, claims and permissions."""
+"""List what a cluster has that a changed fork of it lacks: pods, claims, permissions, answers."""
 
 from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Collection, Iterator
 
+from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.credentials.users import SERVICE_ACCOUNT
 from kubelab.api.helpers.links.table import CLAIM, VOLUME
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of
 from kubelab.api.rbac.rule_resolver import PREFIXES, RuleResolver
 from kubelab.api.rbac.rule_resolver import Subject as Holder
 from kubelab.api.rbac.rules import iter_uncovered_actions
+from kubelab.explain import forks
+from kubelab.explain.checkup.refusals import MAX_REMEMBERED
 from kubelab.explain.health.inference import Stored, get_subject, is_deleted, is_ready
 from kubelab.explain.health.links.access import is_possible
 from kubelab.explain.health.links.objects import find_author
 from kubelab.explain.past import find_object
+from kubelab.explain.records.actions import get_action_log
 from kubelab.explain.records.permissions import build_resolver, name_user
+from kubelab.explain.traffic.own_requests import build_probes, list_failures
+from kubelab.explain.traffic.probes import Probe
 from kubelab.sim.interface.plurals import format_count
 from kubelab.sim.records.reasons import Subject
 
@@ -43,6 +49,20 @@ def list_drawbacks(before: Stored, after: Stored) -> list[str]:
         for app, pods in old.items()
     )
     return list(filter(None, sentences))
+
+
+def compare_requests(cluster: ClusterLike, fork: ClusterLike) -> tuple[set[Probe], set[Probe]]:
+    """Repeat the user's latest requests, and return those that fail in a cluster and its fork."""
+    trace, probes = cluster.trace, []
+    numbers = get_action_log(cluster).requests[-MAX_REMEMBERED:]
+    for start in (trace[one - 1] for one in numbers if one > trace.begins):
+        if pod := find_object(fork.moment(), "Pod", start.detail.get("pod") or ""):
+            probes += build_probes(pod, [start])
+    if not probes or forks.find_obstacle(cluster):
+        return set(), set()
+    failures = (list_failures(forks.fork_frozen(one), probes) for one in (cluster, fork))
+    before, after = ({one.probe for one in rows} for rows in failures)
+    return before, after
 
 
 def group_ready_pods(stored: Stored) -> defaultdict[Subject, list[Obj]]:

@@ -15,7 +15,8 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.links.record import Miss
 from kubelab.explain import forks
 from kubelab.explain.checkup.findings import run_checkup
-from kubelab.explain.checkup.record import Concern, find_app
+from kubelab.explain.checkup.losses import compare_requests
+from kubelab.explain.checkup.record import Concern, Key, find_app
 from kubelab.explain.checkup.restores import iter_restores
 from kubelab.explain.checkup.trials import (
     Trial,
@@ -28,11 +29,13 @@ from kubelab.explain.health.inference import get_subject
 from kubelab.explain.health.links.mends import Mend, are_simultaneous, list_mends
 from kubelab.explain.health.problems import Problems
 from kubelab.explain.health.summary import list_troubles
+from kubelab.sim.records.reasons import Subject
 
 # A fork is examined after each of these waits. Together they outlast the kubelet's retries.
 WAITS = (6, 12, 24, 48, 96)
-# A restored value starts new pods at once, so no retry has to be waited for.
-RESTORE_WAITS = WAITS[:4]
+# A restored value starts new pods at once, so its finding has to go within this many waits.
+MAX_RESTORE_WAITS = 3
+MAX_START_WAITS = 4
 # An ending tries a remedy without being asked. This is enough to roll out about ten pods.
 MAX_UNASKED_EVENTS = 3 * forks.MAX_EVENTS
 MAX_ASKED_EVENTS = 20 * forks.MAX_EVENTS
@@ -66,7 +69,7 @@ def offer_mends(
         if not (is_asked or forks.can_run(cluster)):
             offers.append(TriedMend(mend))
             continue
-        trial = _try_on(cluster, mend, targets, concerns, WAITS, max_events)
+        trial = _try_on(cluster, mend, _FindingsGo(cluster, targets, concerns), max_events)
         max_events -= len(trial.fork.trace) - len(cluster.trace)
         if trial.verdict not in (Verdict.REFUSED, Verdict.HARMFUL):
             offers.append(TriedMend(mend._replace(is_fix=trial.verdict is Verdict.FIX), trial.fork))
@@ -80,29 +83,29 @@ def find_restore(
 ) -> TriedMend | None:
     """Return the first way back to an earlier state that is a fix for a finding."""
     for mend in iter_restores(problems, concern):
-        trial = _try_on(
-            problems.cluster, mend, [concern], concerns, RESTORE_WAITS, MAX_ASKED_EVENTS
-        )
+        goal = _FindingsGo(problems.cluster, [concern], concerns, MAX_RESTORE_WAITS)
+        trial = _try_on(problems.cluster, mend, goal, MAX_ASKED_EVENTS)
         if trial.verdict is Verdict.FIX:
             return TriedMend(mend._replace(is_fix=True), trial.fork)
     return None
 
 
-def _try_on(
-    cluster: ClusterLike,
-    mend: Mend,
-    targets: Sequence[Concern],
-    concerns: Sequence[Concern],
-    waits: Sequence[float],
-    max_events: int,
-) -> Trial:
-    goal = _FindingsGo(cluster, targets, concerns)
+def _try_on(cluster: ClusterLike, mend: Mend, goal: _FindingsGo, max_events: int) -> Trial:
     change = partial(run_commands, commands=mend.commands)
-    trial = try_change(cluster, change, goal, waits, max_events=max_events)
-    if trial.verdict is not Verdict.FIX:
+    spared = [mend.target] if mend.target and mend.is_scaling else []
+    trial = try_change(cluster, change, goal, WAITS, spared=spared, max_events=max_events)
+    if trial.verdict not in (Verdict.FIX, Verdict.NOT_ENOUGH):
         return trial
+    before, after = compare_requests(cluster, trial.fork)
+    if after - before:
+        # A Service's old port leaves no finding behind, although a client still uses it.
+        return trial._replace(verdict=Verdict.HARMFUL)
+    # A request has a finding only while a slip explains it, so it may still fail without one.
+    own = {one for one in before if Subject("Pod", one.client.pod) in goal.about}
+    if trial.verdict is Verdict.NOT_ENOUGH or (own and own <= after):
+        return trial._replace(verdict=Verdict.NOT_ENOUGH)
     # Without a finding, only the harm that a change could do has been tested.
-    is_shown = bool(targets)
+    is_shown = bool(goal.keys)
     if is_shown and cluster.imported is not None:
         # A stand-in for a real program may work, whatever was wrong with the real one.
         is_shown = goal.has_targets(_examine(run_unchanged(cluster, trial.fork)))
@@ -113,13 +116,18 @@ class _FindingsGo:
     """The goal that some findings go, and that no other one comes."""
 
     def __init__(
-        self, cluster: ClusterLike, targets: Sequence[Concern], concerns: Sequence[Concern]
+        self,
+        cluster: ClusterLike,
+        targets: Sequence[Concern],
+        concerns: Sequence[Concern],
+        max_waits: int = len(WAITS),
     ) -> None:
+        self.max_waits, self.count = max_waits, 0
         self.cluster, self.keys = cluster, {one.key for one in targets}
         self.links = {_identify(one.miss) for one in targets}
         self.about = {subject for one in targets for subject in one.about}
         self.known = {one.key for one in _list_parts(concerns)} - self.keys
-        self.gained: set[Hashable] = set()
+        self.gained: set[Key] = set()
 
     def has_targets(self, parts: Iterable[Concern]) -> bool:
         """Check for one of the findings, unless it now has another broken link behind it."""
@@ -131,13 +139,16 @@ class _FindingsGo:
     def __call__(self, fork: ClusterLike) -> bool | None:
         problems = Problems(fork)
         parts = _list_parts(run_checkup(problems))
+        self.count += 1
         if self.has_targets(parts):
-            return None
-        gained: set[Hashable] = {one.key for one in parts if one.key not in self.known}
+            return None if self.count < self.max_waits else False
+        gained = {one.key for one in parts if one.key not in self.known}
         if gained:
             # A finding that is seen only once may belong to the rollout.
             self.gained, lasting = gained, gained & self.gained
-            if not lasting:
+            # So may a failing probe, until even a slow program has had the time to start.
+            has_link = any(one.miss and one.key in lasting for one in parts)
+            if not (has_link or (lasting and self.count >= MAX_START_WAITS)):
                 return None
             # Another app may have been about to fail anyway.
             expected = {one.key for one in _examine(run_unchanged(self.cluster, fork))} - self.keys

@@ -11,7 +11,17 @@ from collections.abc import Iterator, Sequence
 from kubelab.api.helpers.links.record import FieldPath, Grade, Patch, format_pointer, set_field
 from kubelab.api.helpers.links.table import CLAIM, TEMPLATES, VOLUME, list_references
 from kubelab.api.helpers.volumes import get_storage_phase
-from kubelab.api.objects import Obj, get, name_of, namespace_of, owners_of, uid_of, walk_leaves
+from kubelab.api.objects import (
+    Obj,
+    freeze,
+    get,
+    name_of,
+    namespace_of,
+    owners_of,
+    uid_of,
+    walk_leaves,
+)
+from kubelab.api.patching.patch import apply_json_patch
 from kubelab.explain.checkup.record import Concern, Harm
 from kubelab.explain.health.inference import Stored, get_subject
 from kubelab.explain.health.links.mends import Mend, list_patch_commands
@@ -65,8 +75,7 @@ def _iter_earlier_values(
     """Restore the latest write to any of some objects, first field by field and then as a whole."""
     edits = list_edits(problems.cluster)
     edits = [one for one in edits if one.subject in subjects and one.subject.kind in KINDS]
-    # Scaling back would only do without the pods that the user has asked for.
-    edits = [one for one in edits if one.path[-1:] != ("replicas",) and not one.is_restart]
+    edits = [one for one in edits if not one.is_restart]
     edits = [one for one in edits if one.path and one.event == edits[-1].event]
     obj = find_subject(problems.stored.moment, edits[0].subject) if edits else None
     if obj is None or owners_of(obj) or uid_of(obj) != uid_of(edits[0].after or Obj()):
@@ -114,7 +123,10 @@ def _describe_restore(edit: Edit) -> str:
 
 
 def _build_restore(stored: Stored, obj: Obj, edits: Sequence[Edit], text: str) -> Mend:
-    patch = tuple(op for one in edits for op in _build_patch(obj, one))
+    patch: Patch = ()
+    for edit in edits:
+        # An earlier step may have created this field's parent.
+        patch += _build_patch(apply_json_patch(obj, freeze(list(patch))), edit)
     path: FieldPath = next((one.path for one in edits if "template" in one.path), edits[0].path)
     commands = list_patch_commands(stored, obj, path, patch)
     return Mend("Change it back", text, commands, get_subject(obj), patch)

@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kubelab.api.clusterlike import ClusterLike
-from kubelab.api.helpers.links.record import Grade
+from kubelab.api.helpers.links.record import Grade, Miss
 from kubelab.explain.apps.reach import ActionReach
+from kubelab.explain.checkup.findings import list_keys
 from kubelab.explain.checkup.record import Concern
+from kubelab.explain.checkup.remedies import offer_mends
 from kubelab.explain.endings import components, remedies, repairs, standing
 from kubelab.explain.endings.administration import iter_administration_effects
 from kubelab.explain.endings.causes import find_clues, find_ending_miss, find_other_clues
@@ -35,7 +37,8 @@ from kubelab.explain.endings.stalls import list_stalls
 from kubelab.explain.endings.storage import list_data_effects
 from kubelab.explain.endings.traffic import EndpointHistory, is_own_outage, split_traffic
 from kubelab.explain.endings.wording import MAX_LISTED
-from kubelab.explain.health.links.mends import Mend, find_mend
+from kubelab.explain.health.links.mends import Mend
+from kubelab.explain.health.links.wording import describe_miss
 from kubelab.explain.health.problems import Problem, RootCause
 from kubelab.explain.readers.milestones import Milestone
 from kubelab.explain.records.namesakes import find_homes
@@ -106,7 +109,7 @@ class EndingBuilder:
         self._probed: object = None
         self._clients = Clients()
         self._helpful: dict[RootCause, bool] = {}
-        self._refused: dict[tuple[str, ...], bool] = {}
+        self._mends: dict[object, tuple[Mend, ...]] = {}
 
     def build(
         self, cluster: ClusterLike, milestones: Sequence[Milestone], repeated: Milestone | None
@@ -176,8 +179,7 @@ class EndingBuilder:
             replaces_partition=components.has_replaced_partition(story),
         )
         if miss := find_ending_miss(story, ending) or standing.find_link(story, ending):
-            mend = find_mend(story.now.problems, miss)
-            ending = ending._replace(miss=miss, mend=mend and self._try_mend(cluster, mend))
+            ending = ending._replace(miss=miss, mends=self._try_mends(story, miss, ending.concerns))
         ending = ending._replace(standing=standing.choose_standing(story, ending))
         return ending._replace(has_remedy=self._try_remedy(cluster, ending))
 
@@ -193,10 +195,14 @@ class EndingBuilder:
             self._probed, self._clients = inputs, prober.test()
         return self._clients
 
-    def _try_mend(self, cluster: ClusterLike, mend: Mend) -> Mend | None:
-        if mend.commands not in self._refused:
-            self._refused[mend.commands] = remedies.is_refused(cluster, mend)
-        return None if self._refused[mend.commands] else mend
+    def _try_mends(
+        self, story: Comparison, miss: Miss, concerns: Sequence[Concern]
+    ) -> tuple[Mend, ...]:
+        key = describe_miss(miss), frozenset(list_keys(concerns))
+        if key not in self._mends:
+            offers = offer_mends(story.now.problems, miss, concerns)
+            self._mends[key] = tuple(one.mend for one in offers)
+        return self._mends[key]
 
     def _try_remedy(self, cluster: ClusterLike, ending: Ending) -> bool:
         problem = ending.headline.problem

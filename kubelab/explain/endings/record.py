@@ -304,7 +304,7 @@ class Ending(NamedTuple):
         replaces_partition: Whether the action has reconnected what an earlier partition cut off.
         missed: The earlier problem of an app that the action may have been meant to end.
         miss: The broken link behind the headline. A task's endings have none.
-        mend: The remedy for that link, if it is likely to be a slip.
+        mends: The remedies for that link, if it is likely to be a slip.
         edits: What the action has changed. A task's endings have none.
         suspects: What has changed since a harmed app last worked. A task's endings have none.
         node_scaling: Why the node groups stay as they are. A task's endings do not say.
@@ -330,7 +330,7 @@ class Ending(NamedTuple):
     replaces_partition: bool = False
     missed: Effect | None = None
     miss: Miss | None = None
-    mend: Mend | None = None
+    mends: tuple[Mend, ...] = ()
     node_scaling: NodeScaling | None = None
     edits: tuple[Edit, ...] = ()
     suspects: Suspects | None = None

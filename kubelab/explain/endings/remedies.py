@@ -8,7 +8,6 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
 from kubelab.api.rest import build_url
 from kubelab.explain import forks
-from kubelab.explain.health.links.mends import Mend
 from kubelab.explain.health.problems import Problem, Problems
 from kubelab.explain.records.holds import find_subject
 from kubelab.sim.records.reason_names import Reason
@@ -42,23 +41,6 @@ def is_helpful(cluster: ClusterLike, problem: Problem) -> bool:
         if is_spent:
             break
     return False
-
-
-def is_refused(cluster: ClusterLike, mend: Mend) -> bool:
-    """Check whether the commands that mend a link fail on a fork, as they may under a quota.
-
-    The app need not work afterward, because it may have a second fault.
-    """
-    if not (mend.commands and forks.can_run(cluster)):
-        return False
-    twin = forks.fork_disposable(cluster)
-    shell = twin.terminal_session
-    if shell.cluster is not twin or not shell.is_idle:
-        return False
-    if not any(shell.run(command, pause=0).status for command in mend.commands):
-        return False
-    # The remedy of a user who lacks permissions is still right for an administrator.
-    return not shell.run("kubectl auth can-i '*' '*' --all-namespaces", pause=0).status
 
 
 def _get_url(twin: ClusterLike, subject: Subject) -> str:

@@ -34,6 +34,7 @@ from kubelab.explain.endings.record import (
 from kubelab.explain.endings.texts import CAUSES, TEXTS
 from kubelab.explain.endings.traffic import measure_traffic
 from kubelab.explain.health.faults import COMPONENT
+from kubelab.explain.health.links.mends import describe_mends
 from kubelab.explain.health.links.wording import is_told, write_sentence
 from kubelab.explain.health.problems import Problem
 from kubelab.explain.health.summary import explain
@@ -239,8 +240,7 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
         if first := ending.first_repair:
             remedy = f"{first.remedy.rstrip('.')}, and then {remedy[0].lower()}{remedy[1:]}"
         parts.append((Need.REMEDY, remedy))
-    if ending.mend:
-        parts.append((Need.REMEDY, ending.mend.text))
+    parts.append((Need.REMEDY, describe_mends(ending.mends)))
     if ending.unfinished:
         text = describe_fact(Fact("unfinished"), ending.unfinished, ending.homes)
         parts.append((Need.UNFINISHED, text))

@@ -81,7 +81,9 @@ class LikelyRemedies:
             new = apply_json_patch(old, freeze(list(mend.patch)))
             patch = create_three_way_merge_patch(old, new, old)
         nodes: set[str] = set()
-        if tried.fork and obj["kind"] == "Pod" and not get(obj, "spec", "nodeName"):
+        is_pending = obj["kind"] == "Pod" and not get(obj, "spec", "nodeName")
+        # Scaling back does not place a pod, but does without it.
+        if tried.fork and is_pending and not mend.is_scaling:
             earlier, later = _list_placed(moment, obj), _list_placed(tried.fork.moment(), obj)
             # A restored template may be that of the pods which still run.
             new_pods = later.keys() - earlier.keys() or (later if mend.is_fix else ())

@@ -210,7 +210,7 @@ def test_no_remedy_opens_a_deliberate_refusal(case):
     ending = get_ending(c)
     assert ending.change.is_failed_request or ending.change.rank is Rank.REJECTED
     assert not (ending.miss and ending.miss.grade is Grade.LIKELY)
-    assert not ending.mend
+    assert not ending.mends
 
 
 @pytest.mark.parametrize(
@@ -225,7 +225,7 @@ def test_no_remedy_opens_a_deliberate_refusal(case):
 def test_a_value_that_grants_nothing_is_a_slip(rule, asked):
     c = fork_settled(nodes=1)
     tell_ending(c, *grant(**rule), f"kubectl get {asked} {VIEWER}")
-    c.terminal("\n".join(get_ending(c).mend.commands))
+    c.terminal("\n".join(get_ending(c).mends[0].commands))
     assert "yes" in c.kubectl(f"auth can-i list {asked} {VIEWER}")
 
 
@@ -236,7 +236,7 @@ def test_what_another_app_has_gets_both_values_and_no_remedy(case):
     text = tell_ending(c, *lines)
     assert all(one in text for one in values), text
     ending = get_ending(c)
-    assert ending.miss and not ending.mend
+    assert ending.miss and not ending.mends
 
 
 @pytest.mark.parametrize("is_owned", [False, True])
@@ -251,7 +251,7 @@ def test_no_remedy_edits_what_a_controller_has_made(is_owned):
         c, deploy("web"), apply("v1", "Service", "web", metadata=metadata, spec=spec), *CALL
     )
     ending = get_ending(c)
-    assert ending.miss and bool(ending.mend) is not is_owned
+    assert ending.miss and bool(ending.mends) is not is_owned
 
 
 def test_a_copy_does_not_belong_to_the_release_of_its_original():
@@ -266,7 +266,7 @@ def test_a_copy_does_not_belong_to_the_release_of_its_original():
         deploy("shop", container={"envFrom": [{"configMapRef": {"name": "site"}}]}),
         apply("v1", "ConfigMap", "sites", metadata=metadata, data={"a": "b"}),
     )
-    c.terminal("\n".join(get_ending(c).mend.commands))
+    c.terminal("\n".join(get_ending(c).mends[0].commands))
     copy = c.get("ConfigMap", "site")
     assert copy["data"] == {"a": "b"} and copy["metadata"]["labels"] == {"team": "web"}
     assert not copy["metadata"].get("annotations") and "finalizers" not in copy["metadata"]
@@ -286,4 +286,4 @@ def test_only_a_new_program_excuses_the_port_of_a_service(change, is_slip):
         f"kubectl {change}",
         "kubectl exec client -- wget -T 2 -O- http://shop",
     )
-    assert bool(get_ending(c).mend) is is_slip
+    assert bool(get_ending(c).mends) is is_slip

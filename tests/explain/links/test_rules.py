@@ -131,8 +131,8 @@ spec:
 """
 
 
-def get_mend(c):
-    return get_story(c, len(c.trace)).list_chapters(c)[-1].ending.mend
+def get_mends(c):
+    return get_story(c, len(c.trace)).list_chapters(c)[-1].ending.mends
 
 
 def test_the_claim_of_a_statefulset_is_in_use():
@@ -145,7 +145,7 @@ def test_the_claim_of_a_statefulset_is_in_use():
         return run_pod(volumes=[{"name": "a", "persistentVolumeClaim": {"claimName": claim}}])
 
     assert "only in shop" in tell_ending(c, mount("data-db-0"))
-    assert get_mend(c) is None
+    assert not get_mends(c)
     text = tell_ending(c, f"{mount('photos')} -n shop")
     assert "photos does not exist" in text and "nothing uses" not in text
 
@@ -200,7 +200,7 @@ def test_an_unknown_host_leads_to_the_nearest_ingress():
     c.settle()
     c.kubectl("create ingress web --class=nginx --rule=shop.local/*=web:80")
     text = tell_ending(c, "curl http://shpo.local")
-    assert "Request shop.local instead, or change it to shpo.local in Ingress web." in text
+    assert "to request shop.local instead, or change it to shpo.local in Ingress web?" in text
 
 
 @pytest.mark.parametrize("attributes", [None, "gold"])

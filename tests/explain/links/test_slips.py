@@ -56,7 +56,7 @@ def test_a_slip_is_shown_and_mended(name):
         assert not any(value in f"{text} {state['head']}" for value in SECRET_VALUES)
         if ending.miss.grade is Grade.LIKELY:
             assert {"link/wanted", "link/found"} <= state["picture"].keys
-    if ending.mend and ending.mend.commands:
+    if ending.mends and ending.mends[0].commands:
         volumes = [one["metadata"]["name"] for one in c.list("PersistentVolume")]
         tried = view.use("mend").inner
         assert "link/sign" not in tried.state()["picture"].keys
@@ -64,5 +64,5 @@ def test_a_slip_is_shown_and_mended(name):
         fork = tried.cluster
         assert slips.find_failure(c.fork(), slip.app), "the user's own cluster stays as it is"
         fork.run(30)
-        assert not slips.find_failure(fork, slip.app), ending.mend.text
+        assert not slips.find_failure(fork, slip.app), ending.mends[0].text
         assert [one["metadata"]["name"] for one in fork.list("PersistentVolume")] == volumes

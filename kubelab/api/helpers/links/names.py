@@ -21,7 +21,7 @@ from kubelab.api.objects import (
 SYSTEM_NAMESPACES = ("kube-system", "kube-public", "kube-node-lease")
 BUILT_IN_NAMES = ("default", "kubernetes", "kube-root-ca.crt")
 # A copy of one of these under another name would not do the job of the original.
-UNIQUE_KINDS = (CLAIM, "PersistentVolume", "Node", "Namespace", "Deployment", "StatefulSet")
+UNIQUE_KINDS = (CLAIM, VOLUME, "Node", "Namespace", "Deployment", "StatefulSet", "Gateway")
 # These are there for any app, so a second user takes nothing from the first.
 SHARED_KINDS = (
     *("Gateway", "GatewayClass", "IngressClass", "Namespace", "Node"),
@@ -68,10 +68,12 @@ def compare_name(
         return None
     used = {one.key for one in references}
     near = [one for one in local if is_near(name, name_of(one))]
-    if near:
-        candidate = min(near, key=lambda one: key_of(one) in used)
-        return _build_name_miss(reference, candidate, references, Grade.LIKELY)
-    if homes := list_homes(name, reference.namespace, objects):
+    homes = list_homes(name, reference.namespace, objects)
+    # An object that is at work under its own name is the last one that may be meant.
+    spare = [one for one in near if key_of(one) not in used and not _is_named_after_app(one)]
+    if spare or (near and not homes):
+        return _build_name_miss(reference, (spare or near)[0], references, Grade.LIKELY)
+    if homes:
         homes.sort(key=lambda one: key_of(one) in used)
         return _build_namespace_miss(reference, homes, is_used=key_of(homes[0]) in used)
     unused = [one for one in local if key_of(one) not in used and not is_built_in(one)]
@@ -82,6 +84,12 @@ def compare_name(
     return _build_name_miss(reference, unused[0], references, Grade.WEAK)
 
 
+def _is_named_after_app(obj: Obj) -> bool:
+    """Check for a Service whose selector confirms its name."""
+    selector = get(obj, "spec", "selector") if obj["kind"] == "Service" else None
+    return name_of(obj) in (selector or {}).values()
+
+
 def _build_name_miss(
     reference: Reference, candidate: Obj, references: Sequence[Reference], grade: Grade
 ) -> Miss:
@@ -90,7 +98,7 @@ def _build_name_miss(
     alike = [one.end for one in references if one.key == reference.key]
     # A name that something else already uses is right, so it stays.
     is_used = any(one.key == key_of(candidate) for one in references) or is_built_in(candidate)
-    if not is_used and reference.kind not in UNIQUE_KINDS:
+    if not (is_used or _is_named_after_app(candidate) or reference.kind in UNIQUE_KINDS):
         found = found.with_patch_to(reference.name)
     if source and not (found.patch and any(one.obj is not source for one in alike)):
         paths = [one.path for one in alike if one.obj is source] or [wanted.path]

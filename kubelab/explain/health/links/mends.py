@@ -72,6 +72,11 @@ class Mend(NamedTuple):
     is_fix: bool = False
 
     @property
+    def is_scaling(self) -> bool:
+        """Whether it changes how many pods its target should have."""
+        return any(step["path"] == "/spec/replicas" for step in self.patch)
+
+    @property
     def clause(self) -> str:
         """The text as a part of another sentence."""
         return self.text[0].lower() + self.text[1:].removesuffix(".")
@@ -267,8 +272,3 @@ def _format_target(obj: Obj) -> str:
 
 def _format_patch(patch: Patch) -> str:
     return f"--type=json -p {shlex.quote(json.dumps(patch, separators=(',', ':')))}"
-
-
-def find_mend(problems: Problems, miss: Miss | None) -> Mend | None:
-    """Return the remedy that an ending gives."""
-    return next((one._replace(is_fix=True) for one in list_mends(problems, miss)), None)

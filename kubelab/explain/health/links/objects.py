@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from kubelab.api.errors import ApiError
 from kubelab.api.helpers.links.labels import Labeled
 from kubelab.api.helpers.links.names import compare_name
-from kubelab.api.helpers.links.record import End, FieldPath, Link, Miss
+from kubelab.api.helpers.links.record import End, FieldPath, Grade, Link, Miss
 from kubelab.api.helpers.links.table import (
     CLAIM,
     ROWS,
@@ -102,4 +102,20 @@ def find_name_miss(stored: Stored, reference: Reference) -> Miss | None:
         if key_of(miss.found.obj) in stored.served:
             # It is where its pods are, so a copy elsewhere would select nothing.
             return miss.as_fact()
+    if (
+        miss
+        and miss.link is Link.NAME
+        and miss.grade is Grade.LIKELY
+        and reference.kind == "Service"
+    ):
+        # If an app has the name, its Service is missing, and a similar one is another app's.
+        owners = (one for one in list_authors(stored) if key_of(one) == reference.key)
+        service = miss.found.obj or Obj()
+        if any(not _shares_pods(stored, one, service) for one in owners):
+            return miss.as_fact()
     return miss
+
+
+def _shares_pods(stored: Stored, app: Obj, service: Obj) -> bool:
+    selected = stored.list_pods(service) if get(service, "spec", "selector") else []
+    return any(pod in selected for pod in stored.list_pods(app))

@@ -94,7 +94,7 @@ def add_broken_link(view: View, picture: Picture) -> None:
         draw_card(picture, build_edit_card(suspects, can_search=_can_search(view, suspects)))
     elif ending.miss and is_drawn(ending.miss):
         # The remedy of a second slip waits until that of the first has been applied.
-        mends = () if view.is_preview else _list_mends(ending)
+        mends = () if view.is_preview else ending.mends
         draw_card(picture, build_link_card(ending.miss, mends))
 
 
@@ -115,7 +115,7 @@ def list_mend_controls(view: View) -> list[Control]:
         hint, style = "\n".join(mend.commands), "primary" if mend.is_fix else ""
         return Control(name, mend.label, apply=preview, hint=hint, style=style, at=(piece, 0, 0))
 
-    rows = zip(("mend", "other-mend"), MENDS, _list_mends(ending), strict=False)
+    rows = zip(("mend", "other-mend"), MENDS, ending.mends, strict=False)
     return [build_button(*row) for row in rows if row[2].commands]
 
 
@@ -127,7 +127,3 @@ def _build_search_button(suspects: Suspects) -> Control:
         shown.open_tab.player.pass_to_present(None, was_over=False)
 
     return Control("find-change", FIND, apply=find, style="primary", at=(MENDS[0], 0, 0))
-
-
-def _list_mends(ending: Ending) -> tuple[Mend, ...]:
-    return (ending.mend,) if ending.mend else ()

@@ -80,7 +80,7 @@ def estimate_capacity(cluster: ClusterLike, kind: str, obj: Obj) -> DryRunResult
         unknown.append(f"Not checked: whether a quota allows them, because {reason}.")
     if reason := coverage.explain_why_unschedulable_is_unknown(facts, info.obj):
         unknown.append(f"This count may be wrong, because {reason}.")
-    lines += [*unknown, f"Confidence: {'likely' if unknown else 'certain'}."]
+    lines += [f"Confidence: {'likely' if unknown else 'certain'}.", *unknown]
     numbers = {"fit": count, "allowed": allowed, "nodes": dict(nodes), "then": list(reasons)}
     numbers["unsure"] = unknown
     return DryRunResult(tuple(lines), numbers)

@@ -203,7 +203,7 @@ def get_ending(c):
     return get_story(c, len(c.trace)).list_chapters(c)[-1].ending
 
 
-@pytest.mark.parametrize("case", mark_others(DELIBERATE, "slow", keep=2))
+@pytest.mark.parametrize("case", mark_others(DELIBERATE, "sweep", keep=list(DELIBERATE)[::2]))
 def test_no_remedy_opens_a_deliberate_refusal(case):
     c = fork_settled(nodes=1)
     tell_ending(c, *DELIBERATE[case])
@@ -229,7 +229,12 @@ def test_a_value_that_grants_nothing_is_a_slip(rule, asked):
     assert "yes" in c.kubectl(f"auth can-i list {asked} {VIEWER}")
 
 
-@pytest.mark.parametrize("case", mark_others(TAKEN, "slow", keep=2))
+@pytest.mark.parametrize(
+    "case",
+    mark_others(
+        TAKEN, "sweep", keep=[*list(TAKEN)[::4], "the claim of a StatefulSet without pods"]
+    ),
+)
 def test_what_another_app_has_gets_both_values_and_no_remedy(case):
     c = fork_settled(nodes=1)
     lines, values = TAKEN[case]

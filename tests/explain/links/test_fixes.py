@@ -25,7 +25,7 @@ SLIPS = {
 }
 CASES = [(name, mode) for name in SLIPS for mode in ("new", "edited") if "without" not in name]
 CASES += [(name, "new") for name in SLIPS if "without" in name]
-KEPT = [("ferry-without-PersistentVolumeClaim", "new"), *CASES[1::70]]
+KEPT = [("ferry-without-PersistentVolumeClaim", "new"), CASES[1]]
 
 
 def iter_remedies(answer):

@@ -89,7 +89,9 @@ FIRST = {
 }
 
 
-@pytest.mark.parametrize("case", mark_others(FIRST, "slow", keep=2))
+@pytest.mark.parametrize(
+    "case", mark_others(FIRST, "sweep", keep=["an earlier image", "a unit", "a limit"])
+)
 def test_the_first_remedy_is_what_was_meant(case):
     lines, words = FIRST[case]
     c = play(*lines)
@@ -147,7 +149,7 @@ def test_a_change_that_brings_another_finding_is_only_a_question():
     assert [one.is_fix for one in get_ending(c).mends] == [False]
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_two_slips_are_mended_in_turn():
     c = play("kubectl label node node-1 disk=ssd; kubectl create secret generic login")
     spec = {"nodeSelector": {"disk": "sdd"}}
@@ -158,6 +160,7 @@ def test_two_slips_are_mended_in_turn():
     assert "lgoin to login" in text and get_ending(c).mends[0].is_fix
 
 
+@pytest.mark.slow
 def test_both_ends_of_one_command_can_be_changed():
     secret = "kubectl create secret generic db --from-literal=DB_HSOT=x"
     c = fork_settled(nodes=1)

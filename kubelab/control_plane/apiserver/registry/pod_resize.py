@@ -106,7 +106,7 @@ def _validate_no_removal(
 def _copy_resizable_resources(spec: Any, pattern: Any) -> Any:
     """Return a spec with its containers' resizable resources replaced by those of another spec."""
     # The pod-level resources have their own check.
-    out = {**spec, "resources": None}
+    out: dict[str, Any] = {**spec, "resources": None}
     for field in FIELDS:
         if field in spec:
             pairs = zip(spec[field], pattern.get(field) or NOTHING, strict=False)

@@ -182,4 +182,4 @@ def test_jupyterhub_values_are_valid_and_open_the_start_page():
     user = values["singleuser"]
     assert OPENS.findall(user["defaultUrl"]) == ["notebooks/0-start.ipynb"]
     assert set(user["image"]) == {"name", "tag"} and isinstance(user["image"]["tag"], str)
-    assert user["memory"]["guarantee"] == "350M"
+    assert user["memory"]["guarantee"] == "460M"

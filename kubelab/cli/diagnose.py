@@ -46,7 +46,12 @@ def add_commands(commands: Any) -> None:
         "why",
         epilog="Examples of names: deploy/web, node/n1, and for pods web-0 or shop/web-0.",
     )
-    why.add_argument("what", metavar="[NAMESPACE/]POD | KIND/NAME", help="the object to explain")
+    why.add_argument(
+        "what",
+        nargs="?",
+        metavar="[NAMESPACE/]POD | KIND/NAME",
+        help="the object to explain (default: list everything that is wrong)",
+    )
     other = why.add_mutually_exclusive_group()
     other.add_argument(
         "--node", action="store_true", help="show the scheduler's scores for the pod's node"
@@ -101,7 +106,7 @@ def _load_cluster(arguments: argparse.Namespace) -> tuple[Any, str]:
         cluster, namespace = Cluster.from_dump(arguments.file), arguments.namespace
     else:
         source = server.create_client(arguments.context, arguments.kubeconfig)
-        named = _get_namespace_in(getattr(arguments, "what", ""))
+        named = _get_namespace_in(getattr(arguments, "what", None) or "")
         dump = reader.read_cluster(source, namespace=named or arguments.namespace).dump
         # The default is left empty, so that NAMESPACE/POD can name another namespace.
         cluster = Cluster.from_dump(dump)
@@ -125,6 +130,12 @@ def _run_why(arguments: argparse.Namespace) -> int:
     from kubelab.api.errors import ApiError
     from kubelab.tools.kubectl.errors import KubectlError, format_server_error
     from kubelab.tools.oncall import case, coverage, diagnosis, dry_run, recent_changes
+
+    if arguments.what is None:
+        if arguments.node or arguments.changes:
+            return report_error(ValueError("--node and --changes need the name of an object"))
+        # Without -n, the list covers every namespace, and not only that of the context.
+        return _run_query(arguments, lambda cluster, _: cluster.diagnose(None, arguments.namespace))
 
     def answer_or_advise(cluster: Cluster, namespace: str) -> object:
         try:

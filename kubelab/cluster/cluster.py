@@ -1478,13 +1478,14 @@ class Cluster(InspectionMixin):
         return server
 
     @track_user_calls
-    def diagnose(self, what: NameOrObject, namespace: str = "") -> Answer:
+    def diagnose(self, what: NameOrObject | None = None, namespace: str = "") -> Answer:
         """Find the root cause of an object's problem, and what would fix it, as `kubelab why` does.
 
         The answer says what is only inferred or unknown. Its tests, such as requests to a Service,
         run on a copy, so the cluster does not advance.
 
-        It examines the following:
+        Without an object, it lists everything that is wrong, the worst first, and tests nothing.
+        With one, it begins with the findings about that object, and then examines the following:
 
         - Any object: Its status, conditions and Events. Only in a simulated cluster: The reasons
           that components have recorded, and whether the control plane and the nodes are up.
@@ -1502,7 +1503,8 @@ class Cluster(InspectionMixin):
         Args:
             what: The object, as `deployment/web` or `deployment/shop/web`. A name without a kind is
                 a pod.
-            namespace: The namespace, if the name does not include one. The default is `default`.
+            namespace: The namespace, if the name does not include one. The default is `default`,
+                or all namespaces if there is no object.
 
         Returns:
             The diagnosis, which displays as text.
@@ -1518,7 +1520,10 @@ class Cluster(InspectionMixin):
             True
         """
         from kubelab.tools.oncall.diagnosis import diagnose
+        from kubelab.tools.oncall.findings import list_findings
 
+        if what is None:
+            return list_findings(self, arguments.validate_text(namespace, "namespace", "shop"))
         reference = arguments.validate_text(references.to_text(what), "what", "shop/web")
         self.startup.wait_if_node(self, reference)
         return diagnose(self, reference, namespace)
@@ -1526,12 +1531,15 @@ class Cluster(InspectionMixin):
     def what_if(self, change: Callable[[Cluster], object], seconds: float = 600) -> Outcome:
         """Try a change on a fork and report its effects. This cluster is not modified.
 
-        Whatever also happens in an unchanged fork is left out. Requests are not tested.
+        Whatever also happens in an unchanged fork is left out. Requests are not tested, but those
+        of a running load count.
 
         The report names the pods that move, wait, are preempted, are blocked or do not become
         ready, and the Services that lose their last ready endpoint, even if they recover. These
         attributes also count as effects:
 
+        - `findings`: harms that no pod's status shows, such as failing requests or lost data.
+        - `mended`: the problems that only the unchanged fork has.
         - `unhealthy`: a diagnosis of each workload, or pod without one, that ends with more missing
           or failing pods.
         - `faults`: nodes and components that are down, and why the cluster refuses writes.

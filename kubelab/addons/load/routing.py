@@ -122,6 +122,7 @@ class RouteTarget(NamedTuple):
         is_stand_in: Whether it answers in place of an app that the user has built.
         is_lookup_unanswered: Whether the `dns` error is a lack of replies, for which clients wait.
         is_port_closed: Whether the `refused` error means that nothing listens there.
+        unknown_name: The name that the client's resolver has found no address for.
     """
 
     path: NetworkPath
@@ -140,6 +141,7 @@ class RouteTarget(NamedTuple):
     is_stand_in: bool = False
     is_lookup_unanswered: bool = False
     is_port_closed: bool = False
+    unknown_name: str = ""
 
     @property
     def pod(self) -> str:
@@ -518,6 +520,9 @@ class Router:
                     _build_empty_path(destination), (client.name, ""), "dns", reason
                 )
                 target = target._replace(is_lookup_unanswered=resolution.rcode == "TIMEOUT")
+                target = target._replace(
+                    unknown_name=host if resolution.rcode == "NXDOMAIN" else ""
+                )
                 return _build_route(destination, [target], [1], lookup=lookup)
             # Clients use the first address, and CoreDNS shuffles those of a headless Service.
             addresses = tuple(sorted(a for a in addresses if (":" in a) == (":" in addresses[0])))

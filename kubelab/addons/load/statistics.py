@@ -70,12 +70,14 @@ class FailureOrigin(NamedTuple):
         address: The IP address that was connected to, such as a ClusterIP, if there was one.
         is_indirect: Whether a server made the connection, and not the load's client.
         refused_by: The pod that was not listening on the port, if that is the reason.
+        lookup: The client and the name that does not exist, if that is the reason.
     """
 
     reason: str
     address: str
     is_indirect: bool
     refused_by: str = ""
+    lookup: tuple[str, str] | None = None
 
 
 class TracedRequest(NamedTuple):
@@ -279,7 +281,9 @@ def _pack_histogram(latencies: list[float]) -> bytes:
 def _get_origin(result: RequestResult) -> FailureOrigin:
     address = result.targets[-1].path.original_address if result.targets else ""
     pod = next((one.pod for one in result.targets[-1:] if one.is_port_closed), "")
-    return FailureOrigin(result.root_reason or result.reason, address, len(result.targets) > 1, pod)
+    lookups = [(one.edge[0], one.unknown_name) for one in result.targets[-1:] if one.unknown_name]
+    reason, is_indirect = result.root_reason or result.reason, len(result.targets) > 1
+    return FailureOrigin(reason, address, is_indirect, pod, next(iter(lookups), None))
 
 
 def _get_first_failure(time: float, latency: float, result: RequestResult) -> FailureKind:

@@ -6,13 +6,16 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
+from kubelab.explain.apps.relations import Relations
 from kubelab.explain.checkup.record import Concern, Harm, build_concern
 from kubelab.explain.checkup.services import iter_doubts
 from kubelab.explain.checkup.slowness import find_overload
 from kubelab.explain.checkup.troubles import build_from_problem
+from kubelab.explain.health import routes
 from kubelab.explain.health.inference import get_subject
-from kubelab.explain.health.problems import Problems
+from kubelab.explain.health.problems import Problem, Problems
 from kubelab.explain.health.summary import explain
+from kubelab.explain.past import split_name
 from kubelab.explain.records.holds import find_subject
 from kubelab.explain.records.load_counts import list_latest_seconds
 from kubelab.explain.traffic.loads import find_target
@@ -46,6 +49,7 @@ def iter_failing_loads(problems: Problems) -> Iterator[Concern]:
         symptom = f"{share:.0%} of the requests to {name} fail"
         failed_at = Subject("Service", find_service(moment, origin.address, 0)[0])
         about = [one for end in (service, failed_at) if end for one in _list_ends(problems, end)]
+        about += list(_iter_routes(problems, name))
         root = find_root(problems, origin) or overloads[service, name]
         concern = build_concern(
             problems,
@@ -70,9 +74,28 @@ def _list_ends(problems: Problems, subject: Subject) -> list[Subject]:
     return [subject, *map(get_subject, pods[:1])]
 
 
+def _iter_routes(problems: Problems, host: str) -> Iterator[Subject]:
+    """Yield the Ingresses and HTTPRoutes that have a rule for a host."""
+    for kind in ("Ingress", "HTTPRoute"):
+        for obj in routes.list_objects(problems, kind):
+            if any(one.address.partition("/")[0] == host for one in routes.list_backends(obj)):
+                yield get_subject(obj)
+
+
+def _find_unnamed_service(problems: Problems, client: str, name: str) -> Problem | None:
+    """Return why the Service that a client has looked up has no DNS record."""
+    namespace = split_name(client)[0] or "default"
+    meant = Relations(problems.stored.moment).list_destinations(name, namespace)
+    existing = [one for one in meant if find_subject(problems.stored.moment, one)]
+    # Any name with a dot may be that of a host outside the cluster.
+    return next(map(problems.find, existing if "." in name else meant), None)
+
+
 def find_root(problems: Problems, origin: FailureOrigin) -> Concern | None:
     """Return what is wrong with the Service at which some requests began to fail, if anything."""
     stored = problems.stored
+    if origin.lookup and (problem := _find_unnamed_service(problems, *origin.lookup)):
+        return build_from_problem(problems, problem)._replace(statement=explain(problem))
     key, _ = find_service(stored.moment, origin.address, 0)
     service = find_subject(stored.moment, Subject("Service", key)) if key else None
     if service is None:

@@ -13,6 +13,7 @@ from collections.abc import Iterator, Sequence
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.marks import is_mark
 from kubelab.api.helpers.podresources import LIMIT_RANGER
+from kubelab.api.helpers.volumes import explain_mismatches, get_storage_class_name
 from kubelab.api.objects import Obj, controller_of, get, key_of, labels_of, name_of, namespace_of
 from kubelab.control_plane.scheduler.framework.pod_info import parse_pod
 from kubelab.control_plane.scheduler.plugins.volume_helpers import get_pod_claim_refs
@@ -93,6 +94,17 @@ def _list_pinned_users(stored: Stored, claim: Obj) -> list[str]:
     return []
 
 
+def _iter_unusable_volumes(stored: Stored, pod: Obj) -> Iterator[str]:
+    """Tell of the volumes that nearly fit a claim which waits for a pod's node."""
+    classes = {name_of(one): one for one in stored.list_kind("StorageClass")}
+    for reference in get_pod_claim_refs(parse_pod(pod)):
+        claim = find_subject(stored.moment, Subject("PersistentVolumeClaim", reference.key))
+        if claim and not get(claim, "spec", "volumeName"):
+            own = classes.get(get_storage_class_name(claim))
+            if reasons := explain_mismatches(claim, stored.list_kind("PersistentVolume"), own):
+                yield f"volume {reasons}"
+
+
 def _iter_pod_clues(problems: Problems, root: Problem, pod: Obj) -> Iterator[str]:
     container = find_container(pod, root)
     refusal = find_container_refusal(problems.cluster, root, pod)
@@ -106,6 +118,8 @@ def _iter_pod_clues(problems: Problems, root: Problem, pod: Obj) -> Iterator[str
         obstacle := root.values.get("obstacle"), Obj
     ):
         yield explain_no_preemption(obstacle)
+    if "VolumeBinding" in root.plugins:
+        yield from _iter_unusable_volumes(problems.stored, pod)
     if "NodeResourcesFit" in root.plugins:
         yield from list_default_requests(pod)
     elif root.reason == Reason.PULL_FAILED:

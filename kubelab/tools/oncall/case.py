@@ -9,6 +9,7 @@ from itertools import pairwise
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, key_of
 from kubelab.control_plane.scheduler.whatif.decide import is_running
+from kubelab.explain.checkup.record import Concern
 from kubelab.explain.health.clues import describe_limit
 from kubelab.explain.health.inference import get_subject
 from kubelab.explain.health.problems import Problem, Problems
@@ -74,6 +75,11 @@ class Case:
     def twin(self) -> ClusterLike:
         """The copy for scheduling cycles and dry runs."""
         return with_scheduler_running(self.cluster)
+
+    @property
+    def concerns(self) -> list[Concern]:
+        """What the checkup finds."""
+        return self.likely_remedies.concerns
 
     @cached_property
     def outages(self) -> list[Problem]:

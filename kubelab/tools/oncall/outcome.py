@@ -95,13 +95,18 @@ class Outcome(NamedTuple):
     # The objects that are deleted or terminating, such as `service/shop/web`.
     gone: tuple[str, ...] = ()
     scaled_down: tuple[ScaleDown, ...] = ()
+    # What else only the changed fork has, such as failing requests or data that an app has lost.
+    findings: tuple[str, ...] = ()
+    # What only the unchanged fork has.
+    mended: tuple[str, ...] = ()
 
     @property
     def has_effect(self) -> bool:
         """Whether the change had any effect."""
         pods = self.moved, self.started, self.waiting, self.blocked, self.unreplaced, self.unready
         losses = self.lost, self.preempted, self.unserved, self.interrupted, self.gone
-        return any((*pods, *losses, self.unhealthy, self.faults, self.scaled_down, self.unsure))
+        health = self.unhealthy, self.faults, self.findings, self.mended
+        return any((*pods, *losses, *health, self.scaled_down, self.unsure))
 
     def exclude_owners(self, owners: Collection[str]) -> Outcome:
         """Return a copy without what a diagnosis of the given owners would repeat."""
@@ -152,10 +157,11 @@ class Outcome(NamedTuple):
             lines.append(f"Services that temporarily have no ready endpoints: {names}.")
         lines += self._iter_removal_lines()
         diagnoses = self._list_diagnoses()
-        if not (lines or diagnoses or self.unsure):
+        if not (lines or diagnoses or self.unsure or self.findings):
             lines += self._iter_all_clear_lines()
         if self.faults:
             lines.insert(0, f"After the change, {'; '.join(self.faults)}.")
+        lines[:0] = self._iter_finding_lines()
         if self.blocked:
             lines.append("Confidence in the blocked evictions: certain.")
         if self.moved:
@@ -164,6 +170,12 @@ class Outcome(NamedTuple):
             lines.append("Confidence in the number of pods that cannot be scheduled: likely.")
         lines += [f"Unknown: {one}." for one in self.unsure]
         return escape_controls("\n\n".join(filter(None, ["\n".join(lines), *diagnoses])))
+
+    def _iter_finding_lines(self) -> Iterable[str]:
+        for opening, texts in (("With", self.findings), ("Only without", self.mended)):
+            yield from (f"{opening} the change, {text}." for text in texts[:MAX_DIAGNOSES])
+            if rest := texts[MAX_DIAGNOSES:]:
+                yield f"  And {format_count(len(rest), 'more problem')}."
 
     def _iter_all_clear_lines(self) -> Iterable[str]:
         is_imported = coverage.get_import_facts(self.cluster) is not None
@@ -256,6 +268,8 @@ class Outcome(NamedTuple):
             "interrupted": list(self.interrupted),
             "unhealthy": [one.to_dict() for one in self.unhealthy],
             "faults": list(self.faults),
+            "findings": list(self.findings),
+            "mended": list(self.mended),
             "gone": list(self.gone),
             "scaledDown": [one._asdict() for one in self.scaled_down],
             "unsure": list(self.unsure),
@@ -370,6 +384,8 @@ def compare_clusters(cluster: ClusterLike, twin: ClusterLike, begun: int, first:
     return outcome._replace(
         unhealthy=end.diagnose_worse(baseline.end, explained, MAX_DIAGNOSES),
         faults=end.list_new_faults(baseline.end),
+        findings=end.list_findings(baseline.end),
+        mended=end.list_mended(baseline.end),
         gone=end.list_deleted(baseline.end),
         scaled_down=end.list_scaled_down(baseline.end),
     )

@@ -13,9 +13,13 @@ from typing import NamedTuple
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.errors import ApiError
 from kubelab.api.objects import Obj, controller_of, get, key_of, name_of, namespace_of, uid_of
+from kubelab.explain.checkup.findings import run_checkup, subtract
+from kubelab.explain.checkup.record import Concern, Harm
 from kubelab.explain.health import inference, summary
 from kubelab.explain.health.faults import COMPONENT
-from kubelab.explain.health.problems import WORKLOADS, Problem
+from kubelab.explain.health.links.walk import can_tell
+from kubelab.explain.health.problems import WORKLOADS, Problem, Problems
+from kubelab.explain.records.holds import find_subject
 from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 from kubelab.tools.oncall.answer import Answer
@@ -62,14 +66,42 @@ class EndState:
 
     def __init__(self, start: ClusterLike, fork: ClusterLike) -> None:
         self._start, self._end, self._fork = start.moment(), fork.moment(), fork
-        self._case = open_case(fork)
+        self._original, self._case = start, open_case(fork)
         self._problems = self._case.problems
 
     @property
     def is_clear(self) -> bool:
         """Whether there is nothing that an unchanged fork could account for."""
         findings = self._shortfalls, self._faults, self._deleted, self._scaled_down
-        return not any(findings) and not self._refusal
+        if any(findings) or self._refusal or self._concerns:
+            return False
+        # Only an unchanged fork tells whether an earlier finding would have ended anyway.
+        return all(one.is_quiet for one in run_checkup(Problems(self._original)))
+
+    # The checkup.
+
+    @cached_property
+    def _concerns(self) -> list[Concern]:
+        concerns = self._case.concerns if can_tell(self._problems) else []
+        return [one for one in concerns if not one.is_quiet and _is_lasting(one)]
+
+    def list_findings(self, baseline: EndState) -> tuple[str, ...]:
+        """Describe the new findings, unless a fault or the diagnosis of a workload tells them."""
+        new = subtract(self._concerns, baseline._case.concerns)
+        return tuple(one.text for one in new if one.harm is not Harm.FAULT and not _is_shown(one))
+
+    def list_mended(self, baseline: EndState) -> tuple[str, ...]:
+        """Describe the findings that only the baseline has."""
+        if self._case.facts is not None:
+            return ()  # The images of an imported cluster do not run, so no repair is known.
+        # An app that has another problem instead, or that is gone, has not been repaired.
+        troubled = {part.key.app for one in self._case.concerns for part in one.parts}
+        return tuple(
+            one.text
+            for one in subtract(baseline._concerns, self._case.concerns)
+            if one.key.app not in troubled
+            and (one.harm is Harm.FAULT or find_subject(self._end, one.key.app))
+        )
 
     # Workloads and pods.
 
@@ -252,6 +284,16 @@ class EndState:
         order = {kind: place for place, kind in enumerate(MAIN_KINDS)}
         reported = sorted(filter(is_reported, objects), key=lambda obj: order.get(obj["kind"], 99))
         return tuple(map(format_about, reported))
+
+
+def _is_lasting(concern: Concern) -> bool:
+    return concern.problem is None or concern.problem.is_lasting
+
+
+def _is_shown(concern: Concern) -> bool:
+    """Check for a workload's or a pod's own problem, which has a diagnosis."""
+    is_app = concern.subject.kind in (*WORKLOADS, "Pod")
+    return concern.harm is Harm.DOWN and concern.problem is not None and is_app
 
 
 def _has_failed_pods(job: Obj) -> bool:

@@ -38,6 +38,7 @@ NEVER_PULL_ADVICE = (
     "Load the image onto the node with `minikube image load`, "
     "`kind load docker-image` or `c.build_image(..., load=True)`."
 )
+ALL_CLEAR = " No problems found."
 
 
 def diagnose_scheduled_pod(case: Case, pod: Obj) -> Answer:
@@ -158,7 +159,7 @@ def check_ready_pods(case: Case, answer: Answer, pods: list[Obj]) -> Answer:
     note = f"Checked: {checked}. Not checked: whether the application does its job."
     says = f"{answer.says} However:" if doubts else answer.says
     if not (doubts or case.outages or case.problems.failed_settings):
-        says += " No problems found."
+        says += ALL_CLEAR
     return answer._replace(
         says=says,
         reasons=tuple(doubts),

@@ -11,6 +11,7 @@ from collections.abc import Iterator, Sequence
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of
 from kubelab.api.selectors import selector_from_set
+from kubelab.explain.checkup.record import Harm
 from kubelab.explain.health.clues import name_open_ports
 from kubelab.explain.health.doubts import (
     describe_unmapped_ports,
@@ -25,8 +26,10 @@ from kubelab.explain.health.inference import (
     is_ready,
 )
 from kubelab.explain.health.links.services import find_selector_miss
+from kubelab.explain.health.links.walk import can_tell
 from kubelab.explain.health.links.wording import describe_miss
 from kubelab.explain.health.problems import RootCause
+from kubelab.explain.sentences import to_lower
 from kubelab.explain.traffic.probes import (
     Client,
     Probe,
@@ -36,11 +39,14 @@ from kubelab.explain.traffic.probes import (
     get_client,
     send_probes,
 )
+from kubelab.explain.traffic.requests import describe_request
 from kubelab.network.addresses import join_host_port
 from kubelab.network.payloads import Exchange, get_note
 from kubelab.network.podclient import OUTSIDE
 from kubelab.network.policy import parse_policy
+from kubelab.node.runtime.pod_clients import get_depth_change
 from kubelab.sim.interface.plurals import join_names
+from kubelab.sim.kernel import Event
 from kubelab.sim.records.reason_names import Reason
 from kubelab.tools.oncall.answer import CERTAIN, LIKELY, UNKNOWN, Answer, format_count
 from kubelab.tools.oncall.case import Case, format_about, format_name
@@ -165,7 +171,7 @@ def _test_service(case: Case, service: Obj, answer: Answer) -> Answer:
         if daemon_set := case.find("DaemonSet", "kube-system/kube-proxy"):
             answer = answer._replace(parts=answer.parts + case.follow_unhealthy(daemon_set))
     if not reasons:
-        return _conclude(case, answer, results, errors, doubts)
+        return _conclude(case, service, answer, results, errors, doubts)
     # A policy, or a pod's own name server, may be working as intended.
     passed = {one.probe.client for one in results if one.probe.program == "connect"}
     passed -= {one.probe.client for one in failed}
@@ -195,7 +201,12 @@ def _find_root_cause(case: Case, service: Obj, results: list[Result]) -> RootCau
 
 
 def _conclude(
-    case: Case, answer: Answer, results: list[Result], errors: list[str], doubts: list[str]
+    case: Case,
+    service: Obj,
+    answer: Answer,
+    results: list[Result],
+    errors: list[str],
+    doubts: list[str],
 ) -> Answer:
     """Complete the answer for a Service to which no test connection has failed."""
     clients = dict.fromkeys(result.probe.client for result in results)
@@ -207,6 +218,9 @@ def _conclude(
         *(str(one) for one in clients if one.node == OUTSIDE),
     ]
     note = f"Test requests from {join_names(counts)} succeed. Their content was not checked."
+    subject = get_subject(service)
+    if any(one.harm is Harm.REQUESTS_FAIL and subject in one.about for one in case.concerns):
+        note = f"Test connections from {join_names(counts)} open."
     if errors:
         note = f"Connections from {join_names(counts)} open, but the application returns an error."
         answer, doubts = answer._replace(state="Degraded"), errors + doubts
@@ -240,7 +254,13 @@ def _test_endpoints(
             probes[Probe(client, "curl", (f"http://{join_host_port(address, port['port'])}",))] = (
                 pod
             )
-    for probe, reply, _ in send_probes(twin, list(probes)):
+    results = send_probes(twin, list(probes))
+    answered = {one.probe for one in results}
+    for probe, pod in probes.items():
+        if probe not in answered and probe.program == "curl":
+            if f"kernel/{probe.client.node}" not in case.problems.outages.stopped:
+                errors.append(f"{name_of(pod)} gives no response to GET /")
+    for probe, reply, events in results:
         assert isinstance(reply, Exchange)
         pod = probes[probe]
         if probe.program == "connect" and reply.error:
@@ -249,11 +269,28 @@ def _test_endpoints(
             doubts.append("a stand-in answers for its image, so the real program was not tested")
         elif reply.status >= 500 or reply.status == 403:
             errors.append(f"{name_of(pod)} answers GET / with status {reply.status}")
+            errors += _follow_calls(case, twin, events)
+        elif reply.error and (calls := _follow_calls(case, twin, events)):
+            errors += [f"{name_of(pod)} gives no response to GET /", *calls]
     for target, pods in closed.items():
         names = join_names(map(name_of, pods))
         reasons.append(f"nothing listens on the targetPort {target} in {names}, which it selects")
         reasons.append(f"{name_of(pods[0])} listens on {name_open_ports(twin, pods[0])}")
-    return list(dict.fromkeys(reasons)), errors[:3], list(dict.fromkeys(doubts))[:3]
+    return (
+        list(dict.fromkeys(reasons)),
+        list(dict.fromkeys(errors))[:4],
+        list(dict.fromkeys(doubts))[:3],
+    )
+
+
+def _follow_calls(case: Case, twin: ClusterLike, events: list[Event]) -> list[str]:
+    """Say why a request that a server has made for a test request fails, down to its root."""
+    calls = [one for one in events[1:] if get_depth_change(one) > 0]
+    for call in reversed(calls) if can_tell(case.problems) else ():
+        verdict = describe_request(twin, call, len(twin.trace), "The server's own request")
+        if verdict.is_failure:
+            return [to_lower(verdict.text).removesuffix(".")]
+    return []
 
 
 def _choose_clients(case: Case, service: Obj) -> list[Client]:

@@ -4,7 +4,8 @@ Both sides show the same simulated time. If one cluster has not reached that tim
 of it is run forward, so that looking never changes either cluster.
 
 The view compares the status, spec and labels of workloads, Services and nodes, and the status,
-restart count, spec and labels of pods.
+restart count, spec and labels of pods. Its sentences begin with the findings of the checkup that
+only one side has.
 """
 
 from __future__ import annotations
@@ -18,8 +19,13 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.helpers.podspecs import TOKEN_VOLUME_PREFIX
 from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj
+from kubelab.explain.checkup.findings import run_checkup, subtract
+from kubelab.explain.health.links.walk import can_tell
+from kubelab.explain.health.problems import Problems
 from kubelab.explain.readers.transitions import PRESSURES
 from kubelab.explain.records.outages import list_stopped_components
+from kubelab.explain.sentences import join_sentences, split_title
+from kubelab.explain.wording.titles import MAX_REASON_LENGTH
 from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.views.architecture_view import steps
@@ -73,6 +79,7 @@ GUTTER, HEADER, FOOTER, GAP = 28, 26, 18, 4
 # The room for three lines of pods, and for the name and the status of a node beside them.
 PODS_HEIGHT, NODE_TITLE_WIDTH = 46, 128
 MAX_STACKED_HEIGHT = 680
+MAX_DESCRIBED = 3
 # A comparison shows no step, so none of its pods is highlighted.
 NO_STEP: Frame = dict.fromkeys(("involved", "subjects", "selected_pods", "apps", "acts"), ())
 
@@ -149,6 +156,7 @@ def side_by_side(
 ) -> View:
     """Compare two futures of a cluster, and mark the nodes, pods and workloads that differ.
 
+    The sentences begin with the problems that only one side has, such as failing requests.
     Both sides show the same simulated time. The buttons step through the history of the fork.
 
     Args:
@@ -249,7 +257,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         time = cite(cluster.trace[max(cursor.event, 1) - 1], "ns")
     ns = time["value"]
     # Both sides finish the instant, because otherwise a shared past would appear to differ.
-    left, right = (_read_cells(*_advance_to_time(one, ns), side) for side, one in sides.items())
+    moments = {side: _advance_to_time(one, ns) for side, one in sides.items()}
+    left, right = (_read_cells(*moment, side) for side, moment in moments.items())
     order = ("component", *KINDS, "Node", "Pod")
     keys = sorted(
         {*left, *right}, key=lambda key: (order.index(key[0]), get_natural_sort_key(key[1]))
@@ -286,7 +295,19 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "clock": causes.format_elapsed(ns - cluster.trace[0].ns if cluster.trace else 0),
         "time": time,
         "rows": rows,
+        "findings": _list_findings(*(Problems(*moment) for moment in moments.values())),
     }
+
+
+def _list_findings(original: Problems, fork: Problems) -> list[tuple[int, str]]:
+    """Return the findings that only one side has, each with that side. The worst come first."""
+    if not (can_tell(original) and can_tell(fork)):
+        return []
+    before, after = run_checkup(original), run_checkup(fork)
+    own = [(1, one) for one in subtract(after, before)]
+    own += [(0, one) for one in subtract(before, after)]
+    own.sort(key=lambda pair: pair[1].harm)
+    return [(side, one.text) for side, one in own if not one.is_quiet]
 
 
 def draw(data: dict[str, Any], width: float) -> Picture:
@@ -332,9 +353,11 @@ def draw(data: dict[str, Any], width: float) -> Picture:
         y += h + GAP
     differing = [row for row in hidden if row["differs"]]
     note = f"At {data['clock']}."
+    if findings := len(data["findings"]):
+        note += f" {plural(findings, 'problem')} on one side only."
     if hidden:
         note += f" {plural(len(hidden), 'more row')}, with {plural(len(differing), 'difference')}."
-    facts = (data["time"], _count_rows(hidden), _count_rows(differing))
+    facts = (data["time"], _count_rows(hidden), _count_rows(differing), constant(findings))
     body = diagram.draw_heading(12, 14, note, width - 12)
     picture.put("more", 0, y, width, FOOTER, body, facts=facts)
     return picture
@@ -461,21 +484,28 @@ def _describe_difference(kind: str, name: str, left: Cell, right: Cell) -> str:
 def describe_frame(data: dict[str, Any]) -> Words:
     """List the differences."""
     differing = sorted((row for row in data["rows"] if row["differs"]), key=_get_row_sort_key)
-    table = Table(
-        "Differences",
-        ("what", *data["names"]),
-        tuple(
-            (f"{row['kind']} {row['title']}", *map(_summarize_cell, row["cells"]))
-            for row in differing
-        ),
-    )
-    if not differing:
+    rows = [
+        ("problem", *(text if at == side else "" for at in (0, 1)))
+        for side, text in data["findings"]
+    ]
+    rows += [
+        (f"{row['kind']} {row['title']}", *map(_summarize_cell, row["cells"])) for row in differing
+    ]
+    if not rows:
         sentence = "The two futures have the same nodes, pods and workloads."
         return Words(alt=sentence, sentence=sentence, actor="you")
     sentence = f"The two futures differ in {plural(len(differing), 'place')}."
-    why = " ".join(
-        _describe_difference(row["kind"], row["title"], *row["cells"]) for row in differing[:3]
-    )
+    others = [_describe_difference(row["kind"], row["title"], *row["cells"]) for row in differing]
+    if data["findings"]:
+        first, *rest = (f"Only in “{data['names'][at]}”, {text}" for at, text in data["findings"])
+        statement, _, details = first.partition(". ")
+        title, cause = split_title(statement)
+        others = [join_sentences([one]) for one in (cause, details, *rest) if one] + others
+        sentence = f"{title}."
+    # The first sentence stays even if it is long. The table has those that do not fit.
+    lengths = list(accumulate(len(one) + 1 for one in others[:MAX_DESCRIBED]))
+    why = " ".join(others[: max(bisect_right(lengths, MAX_REASON_LENGTH), 1)])
+    table = Table("Differences", ("what", *data["names"]), tuple(rows))
     return Words(alt=f"{sentence} {why}", sentence=sentence, why=why, actor="you", tables=(table,))
 
 

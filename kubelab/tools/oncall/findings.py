@@ -1,0 +1,111 @@
+"""Put the findings of the checkup into a diagnosis, or list them all."""
+
+from __future__ import annotations
+
+from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.objects import Obj
+from kubelab.explain.checkup.findings import run_checkup
+from kubelab.explain.checkup.record import Concern, Harm, find_app
+from kubelab.explain.health.inference import get_subject
+from kubelab.explain.health.links.walk import can_tell
+from kubelab.explain.health.links.wording import is_told
+from kubelab.explain.health.problems import Problems, RootCause
+from kubelab.explain.sentences import to_upper
+from kubelab.sim.interface.plurals import format_count
+from kubelab.sim.records.reasons import Subject
+from kubelab.tools.oncall import coverage
+from kubelab.tools.oncall.answer import CERTAIN, LIKELY, NO_ANSWER, Answer
+from kubelab.tools.oncall.case import Case
+from kubelab.tools.oncall.running import ALL_CLEAR
+
+# These harm everything that they are about, and not only their own app.
+SHARED_HARMS = (Harm.LOST_DATA, Harm.REQUESTS_FAIL, Harm.SLOW)
+SERVING_KINDS = ("Pod", "Deployment", "StatefulSet", "DaemonSet", "Service", "Ingress", "HTTPRoute")
+
+
+def add_findings(case: Case, obj: Obj, answer: Answer) -> Answer:
+    """Begin an answer with the findings about its object that its own tests have left out."""
+    if answer.state == NO_ANSWER or not can_tell(case.problems):
+        return answer
+    subject = get_subject(obj)
+    app, own, others = find_app(case.stored, subject), [], []
+    for concern in case.concerns:
+        if subject in concern.about and not _is_told(concern, answer):
+            is_own = any(one.key.app == app for one in concern.parts)
+            is_shared = concern.harm in SHARED_HARMS and subject.kind in SERVING_KINDS
+            if (is_own or is_shared) and not concern.is_quiet:
+                own.append(concern.text)
+            elif is_own or not concern.is_quiet:
+                others.append(f"Also, {concern.text}.")
+    if not (own or others):
+        return answer
+    says = answer.says.removesuffix(ALL_CLEAR)
+    if own and not answer.reasons and answer.state == "Healthy":
+        says += " However:"
+    return answer._replace(
+        state="Degraded" if own and answer.state == "Healthy" else answer.state,
+        says=says,
+        reasons=(*own, *answer.reasons),
+        notes=(*answer.notes, *others),
+    )
+
+
+def _is_told(concern: Concern, answer: Answer) -> bool:
+    text = answer.text()
+    if concern.harm is Harm.REQUESTS_FAIL:
+        # No test of a diagnosis knows how a load fares.
+        return False
+    if concern.miss:
+        return is_told(concern.miss, text)
+    if concern.problem and concern.problem.root_cause in _list_root_causes(answer):
+        return True
+    return concern.cause[1:] in text
+
+
+def _list_root_causes(answer: Answer) -> list[RootCause | None]:
+    return [answer.root_cause, *(one for part in answer.parts for one in _list_root_causes(part))]
+
+
+def list_findings(cluster: ClusterLike, namespace: str = "") -> Answer:
+    """Return everything that is wrong with a cluster, or with the objects of one namespace."""
+    facts = coverage.get_import_facts(cluster)
+    if reason := coverage.explain_why_missing(facts, "Pod", namespace):
+        return coverage.build_no_answer("cluster", reason)
+    if cluster.followed:
+        cluster = cluster.fork()  # The watches would keep changing it.
+    with cluster.lock:
+        if namespace and facts is None:
+            cluster.moment().get("Namespace", namespace)
+        problems = Problems(cluster)
+        everything = run_checkup(problems)
+    concerns = [
+        one
+        for one in everything
+        # A node or a component affects every namespace.
+        if not namespace or one.harm is Harm.FAULT or _is_in(one, namespace)
+    ]
+    wrong = [one for one in concerns if not one.is_quiet]
+    place = f"namespace {namespace}" if namespace else "the cluster"
+    says = f"{to_upper(place)} has {format_count(len(wrong), 'problem')}:"
+    notes = [f"This may be intended: {one.text}." for one in concerns if one.is_quiet]
+    if facts is not None:
+        notes.append("Only the stored objects were checked.")
+    elif not can_tell(problems):
+        notes.append("In a task, only the statuses and the faults that they show are listed.")
+    notes.append("No request was sent. To test an object and get its fixes, name it.")
+    causes = [one.problem for one in wrong if one.problem]
+    is_inferred = facts is not None or any(one.root.is_inferred for one in causes)
+    return Answer(
+        f"namespace/{namespace}" if namespace else "cluster",
+        "Degraded" if wrong else "Healthy",
+        says if wrong else f"No problems found in {place}.",
+        tuple(one.text for one in wrong),
+        sure=LIKELY if is_inferred or not wrong else CERTAIN,
+        notes=tuple(notes),
+        root_cause=causes[0].root_cause if causes else None,
+    )
+
+
+def _is_in(concern: Concern, namespace: str) -> bool:
+    own = Subject("Namespace", namespace)
+    return any(one == own or one.key.startswith(f"{namespace}/") for one in concern.about)

@@ -1523,7 +1523,9 @@ class Cluster(InspectionMixin):
         from kubelab.tools.oncall.findings import list_findings
 
         if what is None:
-            return list_findings(self, arguments.validate_text(namespace, "namespace", "shop"))
+            return list_findings(
+                self, namespace and arguments.validate_text(namespace, "namespace")
+            )
         reference = arguments.validate_text(references.to_text(what), "what", "shop/web")
         self.startup.wait_if_node(self, reference)
         return diagnose(self, reference, namespace)

@@ -10,7 +10,7 @@ from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.helpers.links.values import Port
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of
 from kubelab.explain.captions import Caption, join_sentences
-from kubelab.explain.health.doubts import describe_unmapped_ports
+from kubelab.explain.health.doubts import describe_unmapped_ports, iter_loopback_servers
 from kubelab.explain.health.faults import COMPONENT, describe_partition
 from kubelab.explain.health.links.services import REQUEST
 from kubelab.explain.health.problems import Problem, Problems, build_problem
@@ -151,10 +151,23 @@ class Failure:
             return cause
         if "listening" in detail:
             return self._explain_closed_port(detail["listening"], detail.get("other_protocols", ()))
+        if loopback := self._explain_loopback():
+            return loopback
         other = (
             build_problem(Subject("Node", self.node), Reason.NOT_DELIVERED, why) if why else None
         )
         return self._explain_loss(noun) or other
+
+    def _explain_loopback(self) -> Problem | None:
+        """Recognize a program that has refused the packet, because it came from outside its pod."""
+        refusal = next((one.detail for one in self.events if one.detail.get("refused")), None)
+        pod = find_object(self.moment, "Pod", refusal.get("pod", "")) if refusal else None
+        if refusal is None or pod is None or "port" not in refusal or self.problems.hides_causes:
+            return None
+        client = "a Service" if self.service else "another pod"
+        for text in iter_loopback_servers(self.problems.cluster, pod, refusal["port"], client):
+            return build_problem(Subject("Pod", key_of(pod)), Reason.NOT_DELIVERED, text)
+        return None
 
     def _explain_denial(self, gate: Obj, noun: str) -> Problem:
         """Name the policies that isolate the pod, and point at the one with the closest rule."""

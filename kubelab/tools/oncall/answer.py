@@ -20,6 +20,7 @@ CERTAIN, LIKELY, UNKNOWN = "certain", "likely", "cannot say"
 CONFIDENCE = {CERTAIN: "certain", LIKELY: "likely", UNKNOWN: "unknown"}
 # The state of an answer for which data is missing.
 NO_ANSWER = "NoAnswer"
+ALL_CLEAR = " No problems found."
 MINUTE, HOUR, DAY = 60, 3600, 86400
 
 

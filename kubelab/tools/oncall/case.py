@@ -12,6 +12,7 @@ from kubelab.control_plane.scheduler.whatif.decide import is_running
 from kubelab.explain.checkup.record import Concern
 from kubelab.explain.health.clues import describe_limit
 from kubelab.explain.health.inference import get_subject
+from kubelab.explain.health.links.walk import can_tell
 from kubelab.explain.health.problems import Problem, Problems
 from kubelab.explain.records.holds import describe_hold, find_subject
 from kubelab.sim.records.reason_names import Reason
@@ -20,6 +21,7 @@ from kubelab.tools.oncall import coverage
 from kubelab.tools.oncall.answer import CERTAIN, LIKELY, NO_ANSWER, UNKNOWN, Answer
 from kubelab.tools.oncall.broken_links import add_likely_remedies
 from kubelab.tools.oncall.evidence import list_evidence
+from kubelab.tools.oncall.findings import add_findings
 from kubelab.tools.oncall.likely_remedies import LikelyRemedies
 
 # How long the scheduler of a new copy may take to sync its caches.
@@ -70,6 +72,8 @@ class Case:
         self.likely_remedies = LikelyRemedies(self.problems)
         self._diagnose = diagnose
         self._seen: set[Subject] = set()
+        # Only the object that the user has asked about gets the checkup's findings.
+        self.tells_findings = True
 
     @cached_property
     def twin(self) -> ClusterLike:
@@ -97,7 +101,10 @@ class Case:
         for obj in objects:
             if get_subject(obj) not in self._seen:
                 self._seen.add(get_subject(obj))
+                is_first, self.tells_findings = self.tells_findings, False
                 answer = self._add_root_cause(obj, self._examine(obj))
+                if is_first and can_tell(self.problems):
+                    answer = add_findings(self.problems, self.concerns, obj, answer)
                 answers.append(add_likely_remedies(self.likely_remedies, obj, answer))
         return tuple(answers)
 

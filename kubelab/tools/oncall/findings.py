@@ -10,26 +10,25 @@ from kubelab.explain.health.inference import get_subject
 from kubelab.explain.health.links.walk import can_tell
 from kubelab.explain.health.links.wording import is_told
 from kubelab.explain.health.problems import Problems, RootCause
+from kubelab.explain.past import split_name
 from kubelab.explain.sentences import to_upper
 from kubelab.sim.interface.plurals import format_count
 from kubelab.sim.records.reasons import Subject
 from kubelab.tools.oncall import coverage
-from kubelab.tools.oncall.answer import CERTAIN, LIKELY, NO_ANSWER, Answer
-from kubelab.tools.oncall.case import Case
-from kubelab.tools.oncall.running import ALL_CLEAR
+from kubelab.tools.oncall.answer import ALL_CLEAR, CERTAIN, LIKELY, NO_ANSWER, Answer
 
 # These harm everything that they are about, and not only their own app.
 SHARED_HARMS = (Harm.LOST_DATA, Harm.REQUESTS_FAIL, Harm.SLOW)
 SERVING_KINDS = ("Pod", "Deployment", "StatefulSet", "DaemonSet", "Service", "Ingress", "HTTPRoute")
 
 
-def add_findings(case: Case, obj: Obj, answer: Answer) -> Answer:
+def add_findings(problems: Problems, concerns: list[Concern], obj: Obj, answer: Answer) -> Answer:
     """Begin an answer with the findings about its object that its own tests have left out."""
-    if answer.state == NO_ANSWER or not can_tell(case.problems):
+    if answer.state == NO_ANSWER:
         return answer
     subject = get_subject(obj)
-    app, own, others = find_app(case.stored, subject), [], []
-    for concern in case.concerns:
+    app, own, others = find_app(problems.stored, subject), [], []
+    for concern in concerns:
         if subject in concern.about and not _is_told(concern, answer):
             is_own = any(one.key.app == app for one in concern.parts)
             is_shared = concern.harm in SHARED_HARMS and subject.kind in SERVING_KINDS
@@ -87,7 +86,7 @@ def list_findings(cluster: ClusterLike, namespace: str = "") -> Answer:
     wrong = [one for one in concerns if not one.is_quiet]
     place = f"namespace {namespace}" if namespace else "the cluster"
     says = f"{to_upper(place)} has {format_count(len(wrong), 'problem')}:"
-    notes = [f"This may be intended: {one.text}." for one in concerns if one.is_quiet]
+    notes = [f"This may be intended: {_describe(one)}." for one in concerns if one.is_quiet]
     if facts is not None:
         notes.append("Only the stored objects were checked.")
     elif not can_tell(problems):
@@ -99,11 +98,18 @@ def list_findings(cluster: ClusterLike, namespace: str = "") -> Answer:
         f"namespace/{namespace}" if namespace else "cluster",
         "Degraded" if wrong else "Healthy",
         says if wrong else f"No problems found in {place}.",
-        tuple(one.text for one in wrong),
+        tuple(map(_describe, wrong)),
         sure=LIKELY if is_inferred or not wrong else CERTAIN,
         notes=tuple(notes),
         root_cause=causes[0].root_cause if causes else None,
     )
+
+
+def _describe(concern: Concern) -> str:
+    """Add the namespace, which a sentence leaves out if no other app has the same name."""
+    namespace = "" if concern.harm is Harm.FAULT else split_name(concern.subject.key)[0]
+    is_clear = namespace in ("", "default") or f"{namespace}/" in concern.text
+    return concern.text if is_clear else f"in namespace {namespace}, {concern.text}"
 
 
 def _is_in(concern: Concern, namespace: str) -> bool:

@@ -67,7 +67,8 @@ class EndState:
     def __init__(self, start: ClusterLike, fork: ClusterLike) -> None:
         self._start, self._end, self._fork = start.moment(), fork.moment(), fork
         self._original, self._case = start, open_case(fork)
-        self._problems = self._case.problems
+        # An outcome lists the findings by themselves.
+        self._problems, self._case.tells_findings = self._case.problems, False
 
     @property
     def is_clear(self) -> bool:

@@ -21,7 +21,7 @@ from kubelab.node.runtime.filesystem.refusals import is_limit
 from kubelab.sim.kernel import SECOND, parse_timestamp
 from kubelab.sim.records.reason_names import Reason
 from kubelab.tools.oncall import clients, services, volumes
-from kubelab.tools.oncall.answer import LIKELY, Answer, format_age, format_count
+from kubelab.tools.oncall.answer import ALL_CLEAR, LIKELY, Answer, format_age, format_count
 from kubelab.tools.oncall.case import Case, format_about
 from kubelab.tools.oncall.evidence import MAX_LOG_LINES
 
@@ -38,7 +38,6 @@ NEVER_PULL_ADVICE = (
     "Load the image onto the node with `minikube image load`, "
     "`kind load docker-image` or `c.build_image(..., load=True)`."
 )
-ALL_CLEAR = " No problems found."
 
 
 def diagnose_scheduled_pod(case: Case, pod: Obj) -> Answer:

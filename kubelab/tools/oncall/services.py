@@ -30,6 +30,7 @@ from kubelab.explain.health.links.walk import can_tell
 from kubelab.explain.health.links.wording import describe_miss
 from kubelab.explain.health.problems import RootCause
 from kubelab.explain.sentences import to_lower
+from kubelab.explain.traffic.own_requests import build_probes, identify_call, list_failures
 from kubelab.explain.traffic.probes import (
     Client,
     Probe,
@@ -222,7 +223,7 @@ def _conclude(
     if any(one.harm is Harm.REQUESTS_FAIL and subject in one.about for one in case.concerns):
         note = f"Test connections from {join_names(counts)} open."
     if errors:
-        note = f"Connections from {join_names(counts)} open, but the application returns an error."
+        note = f"Connections from {join_names(counts)} open, but requests to the application fail."
         answer, doubts = answer._replace(state="Degraded"), errors + doubts
     return answer._replace(
         says=answer.says + " However:" * bool(doubts),
@@ -288,6 +289,12 @@ def _follow_calls(case: Case, twin: ClusterLike, events: list[Event]) -> list[st
     calls = [one for one in events[1:] if get_depth_change(one) > 0]
     for call in reversed(calls) if can_tell(case.problems) else ():
         verdict = describe_request(twin, call, len(twin.trace), "The server's own request")
+        pod = case.find("Pod", call.detail.get("pod", ""))
+        if verdict.is_failure and pod and identify_call(call):
+            # The server may have given up before its call's lookup or connection did.
+            for result in list_failures(twin, build_probes(pod, [call])):
+                start, end = result.events[0], result.events[-1].id
+                verdict = describe_request(twin, start, end, "The server's own request")
         if verdict.is_failure:
             return [to_lower(verdict.text).removesuffix(".")]
     return []

@@ -63,6 +63,8 @@ def iter_troubles(problems: Problems) -> Iterator[Concern]:
 def build_from_problem(problems: Problems, problem: Problem) -> Concern:
     """Return the finding for a problem, with the broken link behind it."""
     reason = problem.root_cause.reason
+    # A readiness or startup probe is meant to fail while its program starts.
+    is_starting = "is_early" in problem.root.values
     return build_concern(
         problems,
         Harm.UNREACHABLE if problem.subject.kind == "Service" else Harm.DOWN,
@@ -72,7 +74,7 @@ def build_from_problem(problems: Problems, problem: Problem) -> Concern:
         problem=problem,
         miss=find_miss(problems, problem),
         about=[one for one in [problem.root.values.get("workload")] if isinstance(one, Subject)],
-        is_quiet=reason in USUAL or problem.reason == Reason.LEFT_OVER,
+        is_quiet=reason in USUAL or problem.reason == Reason.LEFT_OVER or is_starting,
     )
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from enum import IntEnum, auto
 from typing import cast
 
@@ -113,6 +113,14 @@ class Need(IntEnum):
 
 
 Sentence = tuple[Need, str]
+# The component that reads the field behind a kind of finding, or behind one in a kind of object.
+# The scheduler's view tells a placement rule without effect at that rule.
+READERS: dict[Harm | str, str] = {
+    Harm.UNREACHABLE: "kube-proxy",
+    Harm.DENIED: "apiserver",
+    "NetworkPolicy": "kernel",
+    "PodDisruptionBudget": "controller-manager",
+}
 STANDING_NEEDS = {
     Role.CAUSE: Need.ROOT,
     Role.TOUCHED: Need.SETTING,
@@ -293,7 +301,7 @@ def _is_beside_outage(ending: Ending) -> bool:
     loads = [one for one in ending.concerns if one.harm is Harm.REQUESTS_FAIL]
     if roots := [part for one in loads for part in one.merged]:
         return all(ending.subject not in one.about for one in roots)
-    return bool(loads and _list_removals(ending))
+    return bool(_list_removals(ending))
 
 
 def _list_removals(ending: Ending) -> list[Fact]:
@@ -332,6 +340,16 @@ def _add_standing(ending: Ending, title: str, sentences: list[Sentence]) -> list
         sentence = STANDING_NEEDS[role], join_sentences([text])
         return [sentence, *sentences] if role is Role.CAUSE else [*sentences, sentence]
     return sentences
+
+
+def describe_standing(ending: Ending, readers: Sequence[str], shown: str) -> str:
+    """Return the finding about the story's objects whose field some components read, if untold."""
+    for concern, role in ending.standing:
+        own = {READERS.get(concern.harm), READERS.get(concern.subject.kind)}
+        if role in (Role.TOUCHED, Role.BESIDE) and not own.isdisjoint(readers):
+            text = concern.cause if concern.miss else concern.statement
+            return "" if _is_shown(concern, shown) else join_sentences([f"Also, {text}"])
+    return ""
 
 
 def _is_shown(concern: Concern, text: str) -> bool:

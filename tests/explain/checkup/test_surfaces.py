@@ -76,8 +76,11 @@ def test_a_policy_that_selects_no_pod_outlasts_a_request_that_succeeds():
     policy["spec"]["podSelector"]["matchLabels"]["app"] = "shpo"
     c.apply(policy)
     c.settle()
-    text = end(c, "kubectl exec client -- curl shop")
-    assert "gets HTTP 200" in text and "Also, NetworkPolicy lock selects app=shpo" in text
+    c.terminal("kubectl exec client -- curl shop")
+    for view in (views.architecture, views.traffic):
+        text = end(c.fork(), view=view)
+        assert "HTTP 200" in text and "Also, NetworkPolicy lock selects app=shpo" in text
+    assert "lock" not in end(c, "kubectl scale deploy shop --replicas=2", views.scheduler)
 
 
 def test_a_kept_disk_does_not_displace_the_cause_of_an_outage(shop):
@@ -94,6 +97,7 @@ def test_a_kept_disk_does_not_displace_the_cause_of_an_outage(shop):
 def test_a_harmless_rollout_does_not_displace_a_deleted_service(shop):
     text = end(shop, "kubectl delete service store; kubectl set env deployment/api MOOD=good")
     assert text.startswith("100% of the requests to api fail. Service store is deleted.")
+    shop.run(15)
     assert "because Service store does not exist" in shop.diagnose().reasons[0]
 
 

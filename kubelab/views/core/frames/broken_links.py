@@ -10,6 +10,7 @@ from kubelab.explain.checkup.blame.suspects import Suspects, Verdict
 from kubelab.explain.checkup.blame.wording import is_linked
 from kubelab.explain.endings.own_edits import run_search
 from kubelab.explain.endings.record import Ending
+from kubelab.explain.endings.wording import describe_standing
 from kubelab.explain.health.links.mends import Mend
 from kubelab.explain.health.links.wording import is_told, write_sentence
 from kubelab.explain.story import get_story
@@ -24,8 +25,8 @@ if TYPE_CHECKING:
     from kubelab.views.core.view import View
 
 
-def find_link_ending(view: View) -> Ending | None:
-    """Return the story's ending, if a view has come to it and its own component shows the link."""
+def _find_reached_ending(view: View) -> Chapter | None:
+    """Return the story's last chapter, if that is an ending and a view has come to it."""
     # The verdict of a question or a quiz has its own evidence.
     if view.game or view.desk.experiment:
         return None
@@ -39,11 +40,25 @@ def find_link_ending(view: View) -> Ending | None:
             return None
     story = get_story(view.cluster, view.cursor.event)
     last = next(reversed(story.list_chapters(view.cluster)), None)
-    if not (last and last.kind == ENDING and last.ending):
+    return last if last and last.kind == ENDING else None
+
+
+def find_link_ending(view: View) -> Ending | None:
+    """Return the story's ending, if a view has come to it and its own component shows the link."""
+    last = _find_reached_ending(view)
+    if not (last and last.ending and (last.ending.miss or last.ending.suspects)):
         return None
-    if not (last.ending.miss or last.ending.suspects):
-        return None
-    return last.ending if _shows_failure(view, last, story.start) else None
+    start = get_story(view.cluster, view.cursor.event).start
+    return last.ending if _shows_failure(view, last, start) else None
+
+
+def describe_finding(view: View, headline: str) -> str:
+    """Return the checkup's sentence in a component's view, which needs no breakage to tell it."""
+    component = None if view.desk.selection else view.kind.component
+    last = _find_reached_ending(view) if component else None
+    if not (component and last and last.ending):
+        return ""
+    return describe_standing(last.ending, component.actors, headline)
 
 
 def _shows_failure(view: View, ending: Chapter, start: int) -> bool:

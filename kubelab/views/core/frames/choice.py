@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.control_plane.controllers.narration import ACTORS
 from kubelab.explain.chapters.chapter import ACTION, CHAPTER, ENDING, STATE, STEP, Chapter
-from kubelab.explain.endings.wording import describe_standing, describe_traffic
+from kubelab.explain.endings.wording import describe_traffic
 from kubelab.explain.health.components import describe_dns, find_scheduler_outage
 from kubelab.explain.health.summary import summarize
 from kubelab.explain.records.outages import find_last_link_change, list_faults_until
@@ -29,7 +29,7 @@ from kubelab.sim.running.settling import next_work_time
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.core.frames import headline, script_failure
 from kubelab.views.core.frames.account import Account
-from kubelab.views.core.frames.broken_links import describe_broken_link
+from kubelab.views.core.frames.broken_links import describe_broken_link, describe_finding
 from kubelab.views.core.frames.headline import Headline
 from kubelab.views.core.frames.words import Words
 from kubelab.views.core.inspection import causes, health
@@ -71,23 +71,11 @@ def choose_headline(
         chosen = _add_breakage(view, step, breakage)
     chosen = script_failure.add_to_headline(view, chosen, breakage)
     chosen = chosen.add(describe_broken_link(view, chosen.to_sentence()["text"]))
-    chosen = chosen.add(_describe_finding(view, chosen.to_sentence()["text"]))
+    chosen = chosen.add(describe_finding(view, chosen.to_sentence()["text"]))
     chosen = _guide(view, chosen).add(view.player.tour.describe_step())
     if view.remedy:
         return chosen._replace(what=f"Preview: {chosen.what}")
     return chosen if view.desk.experiment else _hide_cause(view.owner, chosen, words)
-
-
-def _describe_finding(view: View, shown: str) -> str:
-    """Return the checkup's sentence for a component's view, which needs no breakage to tell it."""
-    chapter, component = view.cursor.chapter, view.kind.component
-    if (
-        not (component and chapter and chapter.ending)
-        or view.desk.selection
-        or view.desk.experiment
-    ):
-        return ""
-    return describe_standing(chapter.ending, component.actors, shown)
 
 
 def find_breakage(view: View) -> Chapter | None:

@@ -25,10 +25,11 @@ from kubelab.explain.checkup.trials import (
     run_unchanged,
     try_change,
 )
-from kubelab.explain.health.inference import get_subject
+from kubelab.explain.health.inference import count_wanted_pods, get_subject
 from kubelab.explain.health.links.mends import Mend, are_simultaneous, list_mends
 from kubelab.explain.health.problems import Problems
 from kubelab.explain.health.summary import list_troubles
+from kubelab.explain.records.holds import find_subject
 from kubelab.sim.records.reasons import Subject
 
 # A fork is examined after each of these waits. Together they outlast the kubelet's retries.
@@ -38,14 +39,16 @@ MAX_RESTORE_WAITS = 3
 MAX_START_WAITS = 4
 # An ending tries a remedy without being asked. This is enough to roll out about ten pods.
 MAX_UNASKED_EVENTS = 3 * forks.MAX_EVENTS
-MAX_ASKED_EVENTS = 20 * forks.MAX_EVENTS
+MAX_ASKED_EVENTS = 10 * forks.MAX_EVENTS
+# A new pod takes about 100 events, and one that replaces another takes 200.
+MIN_EVENTS_PER_POD = 150
 
 
 class TriedMend(NamedTuple):
-    """A remedy that is on offer, with the fork in which it was tried, if any."""
+    """A remedy that is on offer, with its trial, if it has had one."""
 
     mend: Mend
-    fork: ClusterLike | None = None
+    trial: Trial | None = None
 
 
 def offer_mends(
@@ -69,24 +72,35 @@ def offer_mends(
         if not (is_asked or forks.can_run(cluster)):
             offers.append(TriedMend(mend))
             continue
-        trial = _try_on(cluster, mend, _FindingsGo(cluster, targets, concerns), max_events)
+        # A rollout that cannot end in time is only begun, to see whether the cluster accepts it.
+        is_too_long = _count_replaced_pods(problems, mend) * MIN_EVENTS_PER_POD > max_events
+        limit = forks.MAX_EVENTS * is_asked if is_too_long else max_events
+        trial = _try_on(cluster, mend, _FindingsGo(cluster, targets, concerns), limit)
         max_events -= len(trial.fork.trace) - len(cluster.trace)
         if trial.verdict not in (Verdict.REFUSED, Verdict.HARMFUL):
-            offers.append(TriedMend(mend._replace(is_fix=trial.verdict is Verdict.FIX), trial.fork))
+            offers.append(TriedMend(mend._replace(is_fix=trial.verdict is Verdict.FIX), trial))
         if sum(one.mend.is_fix for one in offers) == count:
             break
     return ([one for one in offers if one.mend.is_fix] or offers)[:count]
+
+
+def _count_replaced_pods(problems: Problems, mend: Mend) -> int:
+    obj = find_subject(problems.stored.moment, mend.target) if mend.target else None
+    is_template = any(str(step["path"]).startswith("/spec/template/") for step in mend.patch)
+    return count_wanted_pods(obj) if obj and is_template else 0
 
 
 def find_restore(
     problems: Problems, concern: Concern, concerns: Sequence[Concern]
 ) -> TriedMend | None:
     """Return the first way back to an earlier state that is a fix for a finding."""
+    max_events = MAX_ASKED_EVENTS
     for mend in iter_restores(problems, concern):
         goal = _FindingsGo(problems.cluster, [concern], concerns, MAX_RESTORE_WAITS)
-        trial = _try_on(problems.cluster, mend, goal, MAX_ASKED_EVENTS)
+        trial = _try_on(problems.cluster, mend, goal, max_events)
+        max_events -= len(trial.fork.trace) - len(problems.cluster.trace)
         if trial.verdict is Verdict.FIX:
-            return TriedMend(mend._replace(is_fix=True), trial.fork)
+            return TriedMend(mend._replace(is_fix=True), trial)
     return None
 
 

@@ -16,6 +16,7 @@ from kubelab.explain.checkup.findings import run_checkup
 from kubelab.explain.checkup.record import Concern, find_app
 from kubelab.explain.checkup.remedies import TriedMend, find_restore, offer_mends
 from kubelab.explain.checkup.restores import has_past
+from kubelab.explain.checkup.trials import Verdict
 from kubelab.explain.health.inference import get_subject
 from kubelab.explain.health.links.mends import list_mends
 from kubelab.explain.health.links.walk import can_tell, find_miss
@@ -73,7 +74,7 @@ class LikelyRemedies:
 
     def _build(self, obj: Obj, tried: TriedMend) -> Remedy:
         """Return the remedy for an object. That of a Secret has no `patch`."""
-        mend, moment = tried.mend, self.problems.stored.moment
+        (mend, trial), moment = tried, self.problems.stored.moment
         assert mend.target is not None
         kind, key = mend.target
         old, patch = find_subject(moment, mend.target), EMPTY
@@ -83,13 +84,16 @@ class LikelyRemedies:
         nodes: set[str] = set()
         is_pending = obj["kind"] == "Pod" and not get(obj, "spec", "nodeName")
         # Scaling back does not place a pod, but does without it.
-        if tried.fork and is_pending and not mend.is_scaling:
-            earlier, later = _list_placed(moment, obj), _list_placed(tried.fork.moment(), obj)
+        if trial and is_pending and not mend.is_scaling:
+            earlier, later = _list_placed(moment, obj), _list_placed(trial.fork.moment(), obj)
             # A restored template may be that of the pods which still run.
             new_pods = later.keys() - earlier.keys() or (later if mend.is_fix else ())
             nodes = {later[uid] for uid in new_pods}
-        # Only the scheduler's part can be tested on a copy of a real cluster.
-        is_fix = mend.is_fix or (bool(nodes) and self.problems.cluster.imported is not None)
+        # In a large rollout or a copy of a real cluster, only the scheduler's part can be tested.
+        is_limited = trial is not None and trial.verdict is Verdict.UNTRIED
+        is_fix = mend.is_fix or (
+            bool(nodes) and (is_limited or self.problems.cluster.imported is not None)
+        )
         return Remedy(
             mend.clause,
             f"{kind.lower()}/{key.rpartition('/')[2]}",

@@ -9,7 +9,7 @@ from itertools import pairwise
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, key_of
 from kubelab.control_plane.scheduler.whatif.decide import is_running
-from kubelab.explain.checkup.record import Concern
+from kubelab.explain.checkup.record import Concern, Harm
 from kubelab.explain.health.clues import describe_limit
 from kubelab.explain.health.inference import get_subject
 from kubelab.explain.health.links.walk import can_tell
@@ -84,6 +84,12 @@ class Case:
     def concerns(self) -> list[Concern]:
         """What the checkup finds."""
         return self.likely_remedies.concerns
+
+    def serves_load_badly(self, obj: Obj) -> bool:
+        """Check for a load that fails or has slowed down, which one test request does not show."""
+        harms = Harm.REQUESTS_FAIL, Harm.SLOW
+        loud = (one for one in self.concerns if one.harm in harms and not one.is_quiet)
+        return any(get_subject(obj) in one.about for one in loud)
 
     @cached_property
     def outages(self) -> list[Problem]:

@@ -77,6 +77,8 @@ def diagnose_ingress(case: Case, ingress: Obj) -> Answer:
     address = "has an address, and" if addresses else "has no address yet. It is served, and"
     headline = f"{name} {address} {'some ' * bool(reasons)}test requests "
     headline += "fail:" if reasons else "succeed. Their content was not checked."
+    if not reasons and case.serves_load_badly(ingress):
+        headline = f"{name} {address} test connections open."
     state = "Degraded" if reasons else "Healthy"
     return Answer(about, state, headline, tuple(reasons), sure=LIKELY if results else UNKNOWN)
 

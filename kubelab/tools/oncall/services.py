@@ -11,7 +11,6 @@ from collections.abc import Iterator, Sequence
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of
 from kubelab.api.selectors import selector_from_set
-from kubelab.explain.checkup.record import Harm
 from kubelab.explain.health.clues import name_open_ports
 from kubelab.explain.health.doubts import (
     describe_unmapped_ports,
@@ -219,8 +218,7 @@ def _conclude(
         *(str(one) for one in clients if one.node == OUTSIDE),
     ]
     note = f"Test requests from {join_names(counts)} succeed. Their content was not checked."
-    subject = get_subject(service)
-    if any(one.harm is Harm.REQUESTS_FAIL and subject in one.about for one in case.concerns):
+    if case.serves_load_badly(service):
         note = f"Test connections from {join_names(counts)} open."
     if errors:
         note = f"Connections from {join_names(counts)} open, but requests to the application fail."

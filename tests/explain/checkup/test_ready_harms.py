@@ -34,6 +34,10 @@ def test_a_harm_is_found_until_it_is_repaired(name):
 
     attention = list_problems(c, Cursor(len(c.trace), len(c.trace)))
     assert any(finding.statement in one["text"] for one in attention)
+    diagnosis = str(c.diagnose(case.subject))
+    assert case.phrases[-1] in diagnosis
+    assert "No problems found" not in diagnosis
+    assert case.harm is not Harm.SLOW or "succeed" not in diagnosis
     ending = views.architecture(c.fork()).end().chapters[-1]
     assert ending.label != "Done"
     assert case.phrases[-1] in f"{ending.title}. {ending.why}"

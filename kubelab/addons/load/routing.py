@@ -30,6 +30,8 @@ from kubelab.addons.load.paths import (
 from kubelab.network.addresses import is_address, join_host_port
 from kubelab.network.kernel import Kernel
 from kubelab.network.payloads import Hop, HttpRequest, HttpResponse, Resolution
+from kubelab.node.programs import logins
+from kubelab.node.programs.databases import TcpServer
 from kubelab.node.programs.generic import GenericProgram
 from kubelab.node.programs.webserver import WebServer
 from kubelab.node.runtime import resource_usage
@@ -90,6 +92,7 @@ class Destination(NamedTuple):
     If `proxy` is set, it names the ingress controller that has received the request on `port`.
     `is_from_app` marks the call of a Python app, which a server never drops when it is abandoned.
     `servers` has the weight, the backup flag and the destination of each server of an upstream.
+    `login` is set if the client logs in to a database.
     """
 
     key: str
@@ -100,6 +103,7 @@ class Destination(NamedTuple):
     proxy: str = ""
     is_from_app: bool = False
     servers: tuple[tuple[int, bool, Destination], ...] = ()
+    login: logins.AppLogin | None = None
 
 
 class RouteTarget(NamedTuple):
@@ -239,6 +243,10 @@ def resolve_call(
 ) -> tuple[OutboundCall, Destination]:
     """Pair a call that a target makes with its destination. Raises ValueError."""
     client = Client(target.pod, target.node, process.ip, process.lookup())
+    if database := logins.parse_database_url(call.url):
+        key = f"{client.node} {client.address} {call.url}"
+        destination = Destination(key, client, *database[:2], None, login=database.request)
+        return call._replace(url=database.shown), destination
     destination = parse_destination(client, call.url, call.method, call.headers, call.body)
     if call.servers:
         parts = call.method, call.headers, call.body
@@ -729,6 +737,11 @@ class Router:
             return target._replace(
                 container=container.id, behavior=patient, workers=workers, app=destination
             )
+        if destination.login and isinstance(program, TcpServer):
+            result = program.check_login(process, destination.login, destination.client.address)
+            if result.error:
+                reason = f"{target.pod} refused the login: {result.error}"
+                return target._replace(error="login refused", reason=reason)
         if process.custom is not None and isinstance(program, GenericProgram):
             self.has_apps, target = True, target._replace(is_stand_in=True)
         work, expires_ns = runtime.declared_work(container, port, request), inf
@@ -754,7 +767,7 @@ class Router:
                 calls.append(resolve_call(target, process, call))
             except ValueError:
                 if call.required:
-                    reason = f"{target.pod} calls the invalid URL {call.url}"
+                    reason = f"{target.pod} calls the invalid URL {logins.hide_login(call.url)}"
                     return target._replace(status=call.error_status, reason=reason)
         target = target._replace(
             container=container.id,

@@ -2,6 +2,7 @@
 
 Format 1 was a pickle that only the background process wrote. See `cli/background/migration.py`.
 Format 4 has the fields of format 3, but keeps NFS files elsewhere. See `nfs_volumes.py`.
+Format 5 added a described image's own calls and commands, and a client's change of a password.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ from kubelab.cluster.saving.codec import Decoder, Encoder
 from kubelab.cluster.saving.schema import SavedCluster, SavedDocker
 from kubelab.sim.host import storage
 
-FORMAT = 4
+FORMAT = 5
 KINDS = {SavedCluster: "kubelab cluster", SavedDocker: "kubelab images"}
 # How a cluster's document starts, unless a newer version of kubelab wrote it.
 SIGNATURES = tuple(

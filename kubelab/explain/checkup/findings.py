@@ -11,6 +11,7 @@ from enum import Flag, auto
 
 from kubelab.explain.checkup import (
     data,
+    databases,
     evictions,
     loads,
     permissions,
@@ -50,6 +51,7 @@ DETECTORS: tuple[tuple[Detector, Needs], ...] = (
     (permissions.iter_refused_programs, Needs.OPEN | Needs.SIMULATED),
     (refusals.iter_denials, Needs.OPEN | Needs.SIMULATED),
     (data.iter_lost_data, Needs.OPEN | Needs.SIMULATED),
+    (databases.iter_database_faults, Needs.OPEN | Needs.PRESENT | Needs.SIMULATED),
     (evictions.iter_repeated_evictions, Needs.OPEN | Needs.SIMULATED),
     (slowness.iter_slow_loads, Needs.OPEN),
     (slowness.iter_starved_probes, Needs.OPEN | Needs.PRESENT),

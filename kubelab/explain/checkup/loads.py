@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from kubelab.explain.apps.relations import Relations
+from kubelab.explain.checkup.databases import find_refused_login
 from kubelab.explain.checkup.record import Concern, Harm, build_concern
 from kubelab.explain.checkup.services import iter_doubts
 from kubelab.explain.checkup.slowness import find_overload
@@ -105,6 +106,8 @@ def find_root(problems: Problems, origin: FailureOrigin) -> Concern | None:
         return concern._replace(statement=explain(problem))
     if problems.event < len(problems.cluster.trace):
         return None
+    if origin.is_indirect and (login := find_refused_login(problems, get_subject(service))):
+        return login
     # A closed port is no news by itself, but it is the cause of a refusal.
     doubts = iter_doubts(problems, service)
     return next(

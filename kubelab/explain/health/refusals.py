@@ -13,7 +13,7 @@ from kubelab.api import quantity
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import EMPTY, Obj, get, name_of, namespace_of
 from kubelab.explain.sentences import shorten_note
-from kubelab.node.runtime.filesystem.refusals import MAIN_COMMAND, Cause, is_limit
+from kubelab.node.runtime.filesystem.refusals import MAIN_COMMAND, Cause, LoginFault, is_limit
 from kubelab.sim.records import internal_errors
 
 Record = TypeVar("Record", bound=Mapping[str, Any])
@@ -145,6 +145,31 @@ TEXTS: dict[Cause, dict[str, str]] = {
         "": "the image of PostgreSQL 18 refuses a volume on {subject} (mount it on "
         "/var/lib/postgresql)"
     },
+    Cause.OTHER_VERSION: {
+        "": "its data is from PostgreSQL {subject}, which version {version} cannot open (go back "
+        "to {subject}, and upgrade with a dump)"
+    },
+    Cause.LOGIN_REFUSED: {
+        LoginFault.IGNORED_PASSWORD: "{server} ignores the new {variable}, and keeps the password "
+        "that its disk was created with (change it with {statement})",
+        LoginFault.IGNORED_USER: "the disk of {server} was created without the user {subject}, "
+        "and its variables apply only to an empty disk",
+        LoginFault.IGNORED_DATABASE: "the disk of {server} was created without the database "
+        "{subject}, and its variables apply only to an empty disk",
+        LoginFault.FIRST_PASSWORD: "{server} expects the password that its disk was created with",
+        LoginFault.ALTERED_PASSWORD: "{server} expects the password that a statement has set",
+        LoginFault.WRONG_PASSWORD: "{server} expects the password that it was started with",
+        LoginFault.WHITESPACE: "the password differs from that of {server} by a newline or a "
+        "space at one end",
+        LoginFault.NO_PASSWORD: "{server} expects a password, and the client sends none",
+        LoginFault.NEEDLESS_PASSWORD: "the client sends a password, and {server} has none",
+        LoginFault.UNKNOWN_USER: "{server} has no user {subject}",
+        LoginFault.UNKNOWN_DATABASE: "{server} has no database {subject}",
+        LoginFault.AUTH_SOURCE: "{server} has the user {subject} in the database admin, and the "
+        "URL lacks authSource=admin",
+        LoginFault.OTHER_PROTOCOL: "{server} is {subject}, which the URL's scheme does not match",
+        "": "{server} refuses the login",
+    },
     Cause.STAND_IN: {"": "kubelab runs only a stand-in for {subject}"},
     Cause.SKIPPED: {"": "kubelab did not run {subject}"},
     Cause.GUESSED: {"": "kubelab only guesses from its name what {subject} runs"},
@@ -167,6 +192,7 @@ TEXTS: dict[Cause, dict[str, str]] = {
 def describe_refusal(refusal: Mapping[str, Any], pod: Obj = EMPTY) -> str:
     """Return the cause of a recorded refusal as a clause. The pod adds the names of its volumes."""
     values = {**refusal, **_describe_subject(refusal), **_describe_volume(refusal, pod)}
+    values.setdefault("server", "the database")
     if (owner := refusal.get("owner")) is not None:
         user = values["user"] = owner if isinstance(owner, int) else owner[0]
         name = f"user {user}" if user else "root"

@@ -13,7 +13,12 @@ import re
 from collections.abc import Iterator
 from contextlib import suppress
 
-from kubelab.node.programs.server_setup import StartRefused, find_account, follow_run_link
+from kubelab.node.programs.server_setup import (
+    StartRefused,
+    find_account,
+    follow_run_link,
+    has_official_files,
+)
 from kubelab.node.runtime.filesystem import modes
 from kubelab.node.runtime.filesystem.base_images import SERVICE_ACCOUNTS
 from kubelab.node.runtime.filesystem.disk import ACCOUNTS_FILE, normalize_path
@@ -22,6 +27,8 @@ from kubelab.node.runtime.filesystem.refusals import Cause
 from kubelab.node.runtime.process import Process
 
 DUMP_FILE = "dump.rdb"
+# The version that a tag without a number stands for.
+NEWEST_POSTGRES = 18
 DATA_DIRECTORIES = {
     "postgres": "/var/lib/postgresql/data",
     "mysql": "/var/lib/mysql",
@@ -111,6 +118,30 @@ def get_data_directory(process: Process, name: str) -> str:
 def _get_major_version(process: Process) -> int | None:
     match = re.match(r"\d{1,4}", process.image.tag)
     return int(match[0]) if match else None
+
+
+def get_data_version(process: Process, name: str) -> str:
+    """Return the major version of an official PostgreSQL, or "" if it is unknown."""
+    tag = process.image.tag
+    if name != "postgres" or not has_official_files(process, name):
+        return ""
+    # Before version 10, a major version had two numbers.
+    if match := re.match(r"[89]\.\d|[1-9]\d(?!\d)", tag):
+        return match[0]
+    return "" if process.image.digest or tag[:1].isdecimal() else str(NEWEST_POSTGRES)
+
+
+def check_data_version(process: Process, name: str, stored: str) -> None:
+    """Refuse the data of another major version of PostgreSQL, if both versions are known."""
+    version = get_data_version(process, name)
+    if not (stored and version) or stored == version or process.is_resumed:
+        return
+    process.files.record_refusal(Cause.OTHER_VERSION, stored, version=version)
+    raise StartRefused(
+        "FATAL:  database files are incompatible with server\n"
+        f"DETAIL:  The data directory was initialized by PostgreSQL version {stored}, which is "
+        f"not compatible with this version {version}."
+    )
 
 
 def run_entrypoint(process: Process, name: str) -> None:
@@ -248,7 +279,7 @@ def check_new_directory(process: Process, name: str) -> None:
 def _check_old_mount(process: Process, data: str) -> None:
     """Refuse a volume where versions before 18 kept their data, as the entrypoint does."""
     # A digest alone does not say which version it is.
-    newest = 0 if process.image.digest and not process.image.tag else 18
+    newest = 0 if process.image.digest and not process.image.tag else NEWEST_POSTGRES
     is_mounted = any(one.container_path.rstrip("/") == data for one in process.files.mounts)
     if is_mounted and (_get_major_version(process) or newest) >= 18 and "PGDATA" not in process.env:
         process.files.record_refusal(Cause.OLD_DATA_DIRECTORY, data)

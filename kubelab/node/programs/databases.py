@@ -4,8 +4,7 @@ Redis supports its most common commands. It saves its data to its working direct
 save points and on SIGTERM, or after every write with `appendonly yes`. It loads the data again on
 startup. If Redis is killed, it loses everything written since it last saved.
 
-PostgreSQL, MySQL, MariaDB and MongoDB create their users from the environment when they first
-start, and check logins against them. On a volume, those users outlast a change of the environment.
+PostgreSQL, MySQL, MariaDB and MongoDB check logins against their users (`database_accounts.py`).
 A Redis replica stores nothing, and passes reads on to its primary.
 
 Upstream: the official Docker Hub images. Not simulated: queries and privileges.
@@ -19,11 +18,13 @@ from collections.abc import Callable
 from contextlib import suppress
 from fnmatch import fnmatchcase
 from itertools import pairwise
-from typing import Any, NamedTuple
+from typing import Any
 
 from kubelab.network.payloads import GRPC_HEALTH, Exchange, HttpRequest, HttpResponse
-from kubelab.node.programs import database_setup, redis_waiters
+from kubelab.node.programs import database_accounts, database_setup, redis_waiters
+from kubelab.node.programs.database_accounts import Accounts
 from kubelab.node.programs.database_setup import DUMP_FILE
+from kubelab.node.programs.logins import AppLogin, Login, LoginResult, PasswordChange
 from kubelab.node.programs.redis_protocol import SimpleString, decode, with_password
 from kubelab.node.programs.redis_protocol import encode as encoded
 from kubelab.node.programs.server_setup import StartRefused, has_official_files, mark_guess
@@ -36,10 +37,15 @@ from kubelab.node.runtime.arguments import (
 from kubelab.node.runtime.filesystem import base_images
 from kubelab.node.runtime.filesystem.disk import ACCOUNTS_FILE, normalize_path
 from kubelab.node.runtime.filesystem.modes import READ
-from kubelab.node.runtime.filesystem.refusals import Cause
+from kubelab.node.runtime.filesystem.refusals import Cause, LoginFault
 from kubelab.node.runtime.filesystem.tar import write_entry
 from kubelab.node.runtime.process import Deferred, Process, Server, Unhandled
 
+# A server remembers the latest login of this many pods.
+MAX_LOGINS = 1000
+NOAUTH = "NOAUTH Authentication required."
+WRONGPASS = "WRONGPASS invalid username-password pair or user is disabled."
+NEEDLESS_AUTH = "ERR AUTH called without any password configured"
 FATAL_CONFIG = "*** FATAL CONFIG FILE ERROR ***"
 # Redis saves after this many seconds if there were that many writes, for each pair of numbers.
 DEFAULT_SAVE_POINTS = "3600 1 300 100 60 10000"
@@ -80,26 +86,6 @@ class WrongType(Exception):
     """Raised for a command on a key that holds another type of value."""
 
 
-class Login(NamedTuple):
-    """A client's attempt to log in to a database. The response is a `LoginResult`."""
-
-    user: str = ""
-    password: str = ""
-    database: str = ""
-    # Whether the client uses the server's Unix socket.
-    is_local: bool = False
-
-    def __repr__(self) -> str:
-        return f"login as {self.user}"
-
-
-class LoginResult(NamedTuple):
-    """The names of the server's databases, or the server's reason for refusing a login."""
-
-    databases: tuple[str, ...] = ()
-    error: str = ""
-
-
 class TcpServer(Server):
     """A database or queue that accepts connections on its port and checks passwords."""
 
@@ -132,9 +118,10 @@ class TcpServer(Server):
 
     def __init__(self, name: str) -> None:
         self.name = name
-        # The password of each user. If there are none, every login succeeds.
-        self.accounts: dict[str, str] = {}
-        self.databases: tuple[str, ...] = ()
+        # What the server has stored, and what its variables ask for.
+        self.accounts, self.wanted = Accounts(), Accounts()
+        # The latest login of each app and its time, by IP address.
+        self.logins: dict[str, tuple[AppLogin, int]] = {}
 
     def start(self, process: Process) -> None:
         mark_guess(process)
@@ -169,21 +156,19 @@ class TcpServer(Server):
 
     def _open_data(self, process: Process) -> None:
         """Read the server's data, or create it on the first start. Raises StartRefused."""
-        path = self._get_accounts_path(process)
-        try:
-            accounts, databases = json.loads((path and process.files.text(path)) or "")
-            self.accounts, self.databases = dict(accounts), tuple(map(str, databases))
-        except (ValueError, TypeError):
+        path = self.get_accounts_path(process)
+        self.wanted = database_accounts.read_accounts(process, self.name)
+        if stored := Accounts.parse((path and process.files.text(path)) or ""):
+            self.accounts = stored
+            database_setup.check_data_version(process, self.name, stored.version)
+        else:
             self._check(process, database_setup.check_database_exists)
             names = self.passwords.get(self.name)
             if names and not process.unknown and not process.get_setting(*names):
                 process.files.record_refusal(Cause.MISSING_VARIABLE, names[0])
-                raise StartRefused(self.refusals[self.name]) from None
+                raise StartRefused(self.refusals[self.name])
             self._check(process, database_setup.check_new_directory)
             self._initialize(process)
-            with suppress(OSError):
-                if path:
-                    write_entry(process.files, path, json.dumps([self.accounts, self.databases]))
         self._check(process, database_setup.check_files)
 
     def is_daemon(self, process: Process) -> bool:
@@ -199,89 +184,121 @@ class TcpServer(Server):
         match = re.search(option, " ".join(process.argv))
         return int(match[1]) if match else self.ports[self.name]
 
-    def _get_accounts_path(self, process: Process) -> str:
+    def get_accounts_path(self, process: Process) -> str:
         """Return the file that keeps the accounts, if the data directory is on a volume."""
         folder = process.env.get("PGDATA") or database_setup.DATA_DIRECTORIES.get(self.name, "")
         return f"{folder}/{ACCOUNTS_FILE}" if folder and process.files.is_mounted(folder) else ""
 
     def _initialize(self, process: Process) -> None:
         """Create the users and databases that the environment asks for."""
-        read = process.get_setting
-        if self.name == "postgres":
-            user = read("POSTGRES_USER", "POSTGRESQL_USERNAME") or "postgres"
-            database = read("POSTGRES_DB", "POSTGRES_DATABASE", "POSTGRESQL_DATABASE") or user
-            self.databases = tuple(sorted({"postgres", "template0", "template1", database}))
-            password = read("POSTGRES_PASSWORD", "POSTGRESQL_PASSWORD")
-            if password and read("POSTGRES_HOST_AUTH_METHOD") != "trust":
-                self.accounts[user] = password
-            if password := read("POSTGRES_POSTGRES_PASSWORD", "POSTGRESQL_POSTGRES_PASSWORD"):
-                self.accounts["postgres"] = password
-        elif self.name in ("mysql", "mariadb"):
-            database = read("MYSQL_DATABASE", "MARIADB_DATABASE") or "mysql"
-            system = ("information_schema", "mysql", "performance_schema", "sys")
-            self.databases = tuple(sorted({*system, database}))
-            password = read("MYSQL_ROOT_PASSWORD", "MARIADB_ROOT_PASSWORD")
-            if read("MYSQL_RANDOM_ROOT_PASSWORD", "MARIADB_RANDOM_ROOT_PASSWORD"):
-                password = process.container_id[:32]
-                process.log(f"GENERATED ROOT PASSWORD: {password}")
-            if password or not process.unknown:
-                self.accounts["root"] = password
-            if user := read("MYSQL_USER", "MARIADB_USER"):
-                self.accounts[user] = read("MYSQL_PASSWORD", "MARIADB_PASSWORD")
-        elif self.name == "mongo":
-            self.databases = ("admin", "config", "local")
-            if password := read("MONGO_INITDB_ROOT_PASSWORD", "MONGODB_ROOT_PASSWORD"):
-                user = read("MONGO_INITDB_ROOT_USERNAME", "MONGODB_ROOT_USER") or "root"
-                self.accounts[user] = password
+        version = database_setup.get_data_version(process, self.name)
+        self.accounts = Accounts(dict(self.wanted.passwords), self.wanted.databases, version)
+        is_random = process.get_setting(*database_accounts.RANDOM_PASSWORD)
+        if is_random and self.name in ("mysql", "mariadb"):
+            process.log(f"GENERATED ROOT PASSWORD: {self.accounts.passwords['root']}")
+        self._store_accounts(process)
+
+    def _store_accounts(self, process: Process) -> None:
+        with suppress(OSError):
+            if path := self.get_accounts_path(process):
+                write_entry(process.files, path, self.accounts.dump())
+
+    def save_state(self) -> str:
+        # Without a volume, a changed password exists only here.
+        return self.accounts.dump() if self.accounts.altered else ""
+
+    def restore_state(self, process: Process, state: str) -> None:
+        self.accounts = Accounts.parse(state) or self.accounts
+
+    def list_ignored_passwords(self) -> list[tuple[str, str]]:
+        """Return each user whose variable has changed since the data was created, with its name."""
+        stored, wanted = self.accounts, self.wanted
+        return [
+            (user, variable)
+            for user, variable in wanted.variables.items()
+            if stored.passwords.get(user) not in (None, wanted.passwords[user])
+            and user not in stored.altered
+        ]
 
     def accept_handshake(self, process: Process, port: int, request: HttpRequest) -> bool:
         return True
 
     def request(self, process: Process, port: int, protocol: str, payload: Any) -> Any:
-        if isinstance(payload, Login):
-            error = self._check_login(process, payload)
-            if error:
-                process.log(error)
-            return LoginResult((), error) if error else LoginResult(self.databases)
+        if isinstance(payload, Login | AppLogin):
+            return self._log_in(process, payload)
+        if isinstance(payload, PasswordChange):
+            return self._change_password(process, payload)
         if self.name == "etcd" and payload == GRPC_HEALTH and port not in self.beside["etcd"]:
             return "SERVING"
         return HttpResponse(200, "ok", tls=payload.tls) if type(payload) is HttpRequest else "ok"
 
-    def _check_login(self, process: Process, login: Login) -> str:
-        """Return the server's error for a login, or an empty string if it succeeds."""
-        user, is_own = login.user, process.peer[0] == process.ip
-        is_wrong = bool(self.accounts) and self.accounts.get(user) != login.password
-        # Databases that a script or a query has created are unknown, so a name is checked only if
-        # the server has no initialization scripts.
-        is_missing = (
-            login.database not in ("", *self.databases)
-            and not process.unknown
-            and not process.files.names("/docker-entrypoint-initdb.d")
+    def _log_in(self, process: Process, request: Login | AppLogin) -> LoginResult:
+        peer = process.peer[0]
+        if isinstance(request, AppLogin):
+            self.logins.pop(peer, None)
+            self.logins[peer] = request, process.now
+            if len(self.logins) > MAX_LOGINS:
+                del self.logins[next(iter(self.logins))]
+        result = self.check_login(process, request, peer)
+        if result.error:
+            process.log(result.error)
+        return result
+
+    def check_login(self, process: Process, request: Login | AppLogin, peer: str) -> LoginResult:
+        """Judge a login from an IP address, without any effect."""
+        login, protocol = request if isinstance(request, AppLogin) else (request, "")
+        stored = self.accounts
+        if protocol not in ("", "mysql" if self.name == "mariadb" else self.name):
+            error = f"the server does not speak the protocol of {protocol}"
+            return LoginResult((), error, LoginFault.OTHER_PROTOCOL, self.name)
+        if protocol and (result := self._check_url(process, login)):
+            return result
+        error = database_accounts.find_error(process, self.name, stored, login, peer)
+        if not error:
+            return LoginResult(stored.databases)
+        return database_accounts.explain_error(
+            error,
+            login,
+            stored,
+            self.wanted,
+            is_on_disk=bool(self.get_accounts_path(process)),
+            is_trusted=self.name == "postgres" and peer == process.ip,
         )
-        if self.name == "postgres":
-            # The official image trusts connections from its own container.
-            if is_wrong and is_own and user not in self.accounts:
-                return f'FATAL:  role "{user}" does not exist'
-            if is_wrong and not is_own and not login.password:
-                return "fe_sendauth: no password supplied"
-            if is_wrong and not is_own:
-                return f'FATAL:  password authentication failed for user "{user}"'
-            return f'FATAL:  database "{login.database}" does not exist' if is_missing else ""
-        if self.name == "mongo":
-            is_anonymous = not user and not login.password
-            return (
-                "MongoServerError: Authentication failed." if is_wrong and not is_anonymous else ""
-            )
-        if is_wrong:
-            host = "localhost" if login.is_local else "127.0.0.1" if is_own else process.peer[0]
-            used = "YES" if login.password else "NO"
-            return (
-                f"ERROR 1045 (28000): Access denied for user '{user}'@'{host}' "
-                f"(using password: {used})"
-            )
-        if is_missing and self.databases:
-            return f"ERROR 1049 (42000): Unknown database '{login.database}'"
-        return ""
+
+    def _check_url(self, process: Process, login: Login) -> LoginResult | None:
+        """Judge what only matters to an app that goes on to query. Return None if nothing does."""
+        users, may_have_others = self.accounts.passwords, database_accounts.may_have_others(process)
+        if may_have_others and login.user and login.user not in {**users, **self.wanted.passwords}:
+            # An app usually has a user of its own, which kubelab has not seen being created.
+            return LoginResult(self.accounts.databases)
+        if self.name != "mongo":
+            return None
+        error = "MongoServerError: Authentication failed."
+        if users and not login.user:
+            error = "MongoServerError: Command find requires authentication"
+            return LoginResult((), error, LoginFault.NO_PASSWORD)
+        if login.user and not users and not self.wanted.passwords:
+            return LoginResult((), error, LoginFault.UNKNOWN_USER, login.user)
+        if login.user in users and login.database not in ("", "admin") and not may_have_others:
+            return LoginResult((), error, LoginFault.AUTH_SOURCE, login.user)
+        return None
+
+    def _change_password(self, process: Process, change: PasswordChange) -> LoginResult:
+        accounts, user = self.accounts, change.user
+        if user in accounts.passwords:
+            accounts.passwords[user] = change.new_password
+            accounts.altered = tuple(dict.fromkeys((*accounts.altered, user)))
+            self._store_accounts(process)
+            process.note_effect("data")
+            return LoginResult(accounts.databases)
+        if not accounts.passwords or database_accounts.may_have_others(process):
+            return LoginResult(error=f"kubelab: the password of {user} is not simulated")
+        errors = {
+            "postgres": f'ERROR:  role "{user}" does not exist',
+            "mongo": f"MongoServerError: User {user}@admin not found",
+        }
+        default = f"ERROR 1396 (HY000): Operation ALTER USER failed for '{user}'@'%'"
+        return LoginResult(error=errors.get(self.name, default))
 
 
 class Redis(TcpServer):
@@ -454,6 +471,8 @@ class Redis(TcpServer):
             process.respond(int(key), text)
 
     def request(self, process: Process, port: int, protocol: str, payload: Any) -> Any:
+        if isinstance(payload, AppLogin):
+            return self._log_in(process, payload)
         password, words = _split_request(str(payload or "PING"))
         if not words:
             return "-ERR Protocol error\r\n"
@@ -463,10 +482,10 @@ class Redis(TcpServer):
         required = self.settings.get("requirepass", "")
         if required and password != required:
             if password is None:
-                return "-NOAUTH Authentication required.\r\n"
-            return "-WRONGPASS invalid username-password pair or user is disabled.\r\n"
+                return f"-{NOAUTH}\r\n"
+            return f"-{WRONGPASS}\r\n"
         if name == "auth":
-            return "+OK\r\n" if required else "-ERR AUTH called without any password configured\r\n"
+            return "+OK\r\n" if required else f"-{NEEDLESS_AUTH}\r\n"
         command = getattr(self, f"do_{name}", None)
         is_blocking = name == redis_waiters.WAIT_COMMAND
         if is_blocking:
@@ -501,6 +520,17 @@ class Redis(TcpServer):
             self._record_write(process)
             self.waiters.wake(process, self.held)
         return encoded(result)
+
+    def _check_url(self, process: Process, login: Login) -> LoginResult:
+        required = self.settings.get("requirepass", "")
+        # Other users come from access control lists, which are not simulated.
+        if login.password == required or login.user not in ("", "default"):
+            return LoginResult()
+        if not required:
+            return LoginResult((), NEEDLESS_AUTH, LoginFault.NEEDLESS_PASSWORD)
+        if not login.password:
+            return LoginResult((), NOAUTH, LoginFault.NO_PASSWORD)
+        return LoginResult((), WRONGPASS, LoginFault.WRONG_PASSWORD)
 
     def _pop_or_wait(
         self, side: str, deadline: str, *keys: str

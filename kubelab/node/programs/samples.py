@@ -17,9 +17,9 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import yaml
 
-from kubelab.network.payloads import Exchange, HttpRequest
+from kubelab.network.payloads import HttpRequest
 from kubelab.node.programs.custom.described import DescribedServer, PendingRequest
-from kubelab.node.programs.databases import Login, LoginResult
+from kubelab.node.programs.logins import AppLogin, Login
 from kubelab.node.runtime.arguments import PORT, report_unused_arguments
 from kubelab.node.runtime.custom_images.description import Dependency, ImageDescription, Route
 from kubelab.node.runtime.filesystem import base_images
@@ -170,13 +170,7 @@ class SampleServer(DescribedServer):
         if not self.sample.login:
             return super().get_greeting(process)
         user, password = (self.variables[name] for name in self.sample.login)
-        return Login(user, password)
-
-    def answered(self, process: Process, key: str, result: Exchange | None) -> None:
-        if result is not None and isinstance(result.payload, LoginResult):
-            self._finish_call(process, int(key), "connected", result.payload.error)
-        else:
-            super().answered(process, key, result)
+        return AppLogin(Login(user, password))
 
     def get_values(self, process: Process, pending: PendingRequest | None) -> dict[str, str]:
         version = self.tag.removeprefix("v") if self.tag != "latest" else "1.0"

@@ -42,6 +42,8 @@ REFUSALS = {
     Cause.PLAIN_HTTP: "not an HTTPS port",
     Cause.NEEDS_TLS: "an HTTPS port",
     Cause.OLD_DATA_DIRECTORY: "refuses this mount path",
+    Cause.OTHER_VERSION: "data of version {subject}",
+    Cause.LOGIN_REFUSED: "login refused",
     Cause.STAND_IN: "stand-in",
     Cause.SKIPPED: "{subject} is not simulated",
     Cause.GUESSED: "guessed from the image's name",

@@ -1,20 +1,25 @@
 """The program of a described image.
 
 `work` declares the same calls and statuses that `handle` produces, so a failure spreads in the same
-way for a single request as it does under load.
+way for a single request as it does under load. The program's own calls, at its start and at an
+interval, take the same path as those of a route, under negative flow numbers.
 """
 
 from __future__ import annotations
 
 from contextlib import suppress
 from typing import NamedTuple
-from urllib.parse import urlsplit
+from urllib.parse import quote, urlsplit
 
 from kubelab.network.payloads import Exchange, HttpRequest, HttpResponse
+from kubelab.node.programs import logins
 from kubelab.node.runtime.arguments import report_unused_arguments
 from kubelab.node.runtime.custom_images.description import (
+    DATABASE_URL,
     DEFAULT_ROUTE,
     PLACEHOLDER,
+    Dependency,
+    DescribedCommand,
     ImageDescription,
     Route,
 )
@@ -29,6 +34,12 @@ MAX_VALUE_LENGTH = 100_000
 MAX_TOTAL_CALLS = 1000
 BUDGET_HEADER = "Max-Forwards"
 NOT_FOUND = Route("/*", status=404, body="not found\n")
+# The flow of the calls at the start. Those that repeat have the numbers below it.
+START_FLOW = -1
+# The time that another command takes before its calls, as long as a stand-in takes to finish.
+COMMAND_SECONDS = 1.0
+# The saved state of a program that has yet to finish the calls at its start.
+STARTING = "starting"
 
 
 class PendingRequest(NamedTuple):
@@ -49,9 +60,13 @@ class DescribedServer(Server):
         self.idle_cpu, self.memory = description.cpu, description.memory
         self.steady = not any(route.calls or route.behavior for route in description.routes)
         self.pending: dict[int, PendingRequest] = {}
+        self.repeated = tuple(one for one in description.calls if one.every)
+        self.has_started = False
+        # The databases whose servers have not checked a login, as the log has said once.
+        self.unchecked: dict[str, None] = {}
 
     def start(self, process: Process) -> None:
-        report_unused_arguments(process)
+        self.report_arguments(process)
         for name in self.description.required_env:
             if not process.env.get(name):
                 process.log(f"error: the environment variable {name} is not set")
@@ -61,17 +76,56 @@ class DescribedServer(Server):
             process.log(self._render_template(process, line))
         if self.description.leak_per_second:
             process.runtime.start_leak(process, self.description.leak_per_second)
+        # In an opened cluster, the servers that it has called may be gone by now.
+        self.has_started = process.is_resumed and not self.is_finite(process)
         if self.description.startup or not self.ports:
             process.after(self.description.startup, "started", goal="start")
         else:
             self.timer(process, "started")
 
+    def report_arguments(self, process: Process) -> None:
+        report_unused_arguments(process)
+
+    def is_finite(self, process: Process) -> bool:
+        """Check whether the program exits once it has made the calls at its start."""
+        return not self.ports and not self.repeated and process.config.finite
+
+    def save_state(self) -> str:
+        return STARTING if self.description.calls and not self.has_started else ""
+
+    def restore_state(self, process: Process, state: str) -> None:
+        if state == STARTING and self.has_started:
+            self.has_started = False
+            for protocol, port in list(process.ports):
+                process.close(port, protocol)
+            for index in range(len(self.repeated)):
+                process.stop_timer(f"repeat {index}")
+            if "started" not in process.timers:
+                self.timer(process, "started")
+
     def timer(self, process: Process, name: str) -> None:
-        if name != "started":
+        if name.startswith("repeat "):
+            index = int(name.removeprefix("repeat "))
+            self._make_own_calls(process, START_FLOW - 1 - index, (self.repeated[index].call,))
+        elif name != "started":
             self._next_call(process, int(name))
-            return
-        if not self.ports and process.config.finite:
+        else:
+            calls = () if self.has_started else tuple(one.call for one in self.description.calls)
+            self._make_own_calls(process, START_FLOW, calls)
+
+    def _make_own_calls(self, process: Process, flow: int, calls: tuple[Dependency, ...]) -> None:
+        self.pending[flow] = PendingRequest(Route("", calls=calls), HttpRequest(), "")
+        self._next_call(process, flow)
+
+    def _repeat_later(self, process: Process, index: int) -> None:
+        process.after(self.repeated[index].every, f"repeat {index}", background=True)
+
+    def _finish_start(self, process: Process) -> None:
+        self.has_started = True
+        if self.is_finite(process):
             process.exit(0)
+        for index in range(len(self.repeated)):
+            self._repeat_later(process, index)
         for port in self.ports:
             process.listen(port)
             if self.description.workers:
@@ -98,7 +152,7 @@ class DescribedServer(Server):
         pending = PendingRequest(route, payload, "")
         calls = tuple(
             OutboundCall(
-                self._render_template(process, call.url, pending),
+                self._render_url(process, call.url, pending),
                 call.timeout,
                 call.required,
                 call.error_status,
@@ -142,13 +196,29 @@ class DescribedServer(Server):
         pending = self.pending[flow]
         calls = pending.route.calls
         if len(pending.results) == len(calls):
-            process.respond(flow, self._build_response(process, self.pending.pop(flow)))
+            del self.pending[flow]
+            if flow == START_FLOW:
+                self._finish_start(process)
+            elif flow < START_FLOW:
+                self._repeat_later(process, START_FLOW - 1 - flow)
+            else:
+                process.respond(flow, self._build_response(process, pending))
             return
         call = calls[len(pending.results)]
-        url = self._render_template(process, call.url, pending)
+        url = self._render_url(process, call.url, pending)
         budget = _get_call_budget(pending.request) // sum(1 + each.retries for each in calls) - 1
         if budget < 0:
             self._finish_call(process, flow, "", "kubelab stopped a cycle of calls")
+            return
+        try:
+            database = logins.parse_database_url(url)
+        except ValueError:
+            error = "invalid URL; check its port, and percent-encode its password"
+            self._finish_call(process, flow, "", error)
+            return
+        if database is not None:
+            host, port, request, _ = database
+            process.ask(str(flow), "connect", host, port, "TCP", request, call.timeout)
             return
         if not url.startswith("tcp://"):
             headers = ((BUDGET_HEADER, str(budget)),)
@@ -173,15 +243,30 @@ class DescribedServer(Server):
             self._finish_call(process, int(key), "", "Network is unreachable")
             return
         error = result.error.partition(") ")[2] or result.error
+        if isinstance(result.payload, logins.LoginResult):
+            error = result.payload.error
+            pending = self.pending[int(key)]
+            if pending.route.calls[len(pending.results)].required:
+                logins.record_refused_login(process, result.payload)
+        elif not error:
+            self._report_unchecked(process, self.pending[int(key)])
         if result.status >= 500:
             error = f"HTTP {result.status}: {result.body.strip()[:200]}"
         self._finish_call(process, int(key), result.body if result.status else "connected", error)
+
+    def _report_unchecked(self, process: Process, pending: PendingRequest) -> None:
+        """Say once if a login has reached a server that is no simulated database."""
+        url = self._render_url(process, pending.route.calls[len(pending.results)].url, pending)
+        if DATABASE_URL.match(url) and (shown := logins.hide_login(url)) not in self.unchecked:
+            self.unchecked[shown] = None
+            process.log(f"kubelab: {shown} is no simulated database, so the login was not checked")
 
     def _finish_call(self, process: Process, flow: int, body: str, error: str) -> None:
         pending = self.pending[flow]
         call = pending.route.calls[len(pending.results)]
         if error:
-            problem = f"{self._render_template(process, call.url, pending)} failed: {error}"
+            url = logins.hide_login(self._render_url(process, call.url, pending))
+            problem = f"{url} failed: {error}"
             if pending.retries < call.retries:
                 process.log(f"warning: {problem}; retrying")
                 self.pending[flow] = pending._replace(retries=pending.retries + 1)
@@ -190,7 +275,10 @@ class DescribedServer(Server):
             process.log(f"{'error' if call.required else 'warning'}: {problem}")
             if call.required:
                 del self.pending[flow]
-                process.respond(flow, HttpResponse(call.error_status, f"{problem}\n"))
+                if flow <= START_FLOW:
+                    process.exit(1)
+                else:
+                    process.respond(flow, HttpResponse(call.error_status, f"{problem}\n"))
                 return
         result = (f"calls.{call.name}", "unavailable" if error else body.rstrip("\n"))
         self.pending[flow] = pending._replace(results=(*pending.results, result), retries=0)
@@ -207,6 +295,19 @@ class DescribedServer(Server):
         return HttpResponse(
             route.status, self._render_template(process, route.body, pending), headers
         )
+
+    def _render_url(self, process: Process, template: str, pending: PendingRequest) -> str:
+        """Replace the placeholders in a URL, and percent-encode those in a database's login."""
+        login, at, rest = template.rpartition("@")
+        if not (at and DATABASE_URL.match(login)):
+            return self._render_template(process, template, pending)
+        login = PLACEHOLDER.sub(
+            lambda match: quote(
+                self._render_template(process, match[0], pending), "", errors="replace"
+            ),
+            login,
+        )
+        return f"{login}@{self._render_template(process, rest, pending)}"
 
     def _render_template(
         self, process: Process, template: str, pending: PendingRequest | None = None
@@ -243,6 +344,22 @@ class DescribedServer(Server):
         else:
             value = values[name]
         return value[:MAX_VALUE_LENGTH]
+
+
+class CommandProgram(DescribedServer):
+    """Another command of a described image. It ends after its calls, unless one of them repeats."""
+
+    def __init__(self, description: ImageDescription, command: DescribedCommand, tag: str) -> None:
+        description = description._replace(
+            routes=(), logs=(), startup=COMMAND_SECONDS, leak_per_second=0, calls=command.calls
+        )
+        super().__init__(description, (), tag)
+
+    def report_arguments(self, process: Process) -> None:
+        """Report nothing, because the arguments have selected this command."""
+
+    def is_finite(self, process: Process) -> bool:
+        return not self.repeated
 
 
 def _get_call_budget(request: HttpRequest) -> int:

@@ -7,7 +7,7 @@ import re
 from itertools import pairwise
 
 from kubelab.node.programs import catalog, python
-from kubelab.node.programs.custom.described import DescribedServer
+from kubelab.node.programs.custom.described import CommandProgram, DescribedServer
 from kubelab.node.programs.generic import USUAL_PORTS, GenericProgram, find_configured_ports
 from kubelab.node.programs.shell import dispatch
 from kubelab.node.programs.shell.language import invocation
@@ -58,6 +58,16 @@ class StandIn(GenericProgram):
         if closed:
             text += f". The Dockerfile does not expose port {', '.join(closed)}, so it is closed"
         return text
+
+
+class UnknownCommand(GenericProgram):
+    """Finishes in place of a command that an image's description does not list."""
+
+    def describe(self, process: Process) -> str:
+        return (
+            f"kubelab: {' '.join(process.argv)} is not among the `commands` of the image's "
+            f"description, so a stand-in {self.describe_action(process)}"
+        )
 
 
 class AsgiStandIn(StandIn):
@@ -119,7 +129,8 @@ def find_program(
     image, name = process.custom, invocation.basename(argv[0])
     assert image is not None
     if image.description is not None:
-        return select_stand_in(process, argv) if name == DESCRIBED_PROGRAM else None
+        is_app = name == DESCRIBED_PROGRAM
+        return select_stand_in(process, argv) if is_app else _find_command(process, argv)
     if not _PYTHON.fullmatch(name):
         return None
     if is_asgi(argv):
@@ -138,10 +149,43 @@ def select_stand_in(process: Process, argv: tuple[str, ...]) -> Program:
     assert image is not None
     if image.description is None:
         return AsgiStandIn() if is_asgi(argv) else StandIn()
+    if command := _find_command(process, argv):
+        return command
     if argv and is_system_tool(process, invocation.basename(argv[0])):
         return StandIn()
-    tag = images.parse(process.config.image).tag or "latest"
-    return DescribedServer(image.description, tuple(port for port, _ in image.ports), tag)
+    if _is_unknown_task(process, image, argv):
+        return UnknownCommand()
+    ports = tuple(port for port, _ in image.ports)
+    return DescribedServer(image.description, ports, _get_tag(process))
+
+
+def _get_tag(process: Process) -> str:
+    return images.parse(process.config.image).tag or "latest"
+
+
+def _find_command(process: Process, argv: tuple[str, ...]) -> Program | None:
+    """Return the first described command whose words a command line has, in their order."""
+    assert process.custom is not None and process.custom.description is not None
+    description = process.custom.description
+    for command in description.commands:
+        words = map(invocation.basename, argv)
+        if all(invocation.basename(word) in words for word in command.words):
+            return CommandProgram(description, command, _get_tag(process))
+    return None
+
+
+def _is_unknown_task(process: Process, image: CustomImage, argv: tuple[str, ...]) -> bool:
+    """Check whether a manifest runs something other than the server, and expects that to end."""
+    config = process.config
+    if not (process.is_expected_to_exit and (config.command or config.args)):
+        return False
+    if config.finite and not image.ports:
+        # The described program is itself such a task.
+        return False
+    if argv == process.record.get_argv((), ()):
+        return False
+    words = argv[1:] if argv and invocation.basename(argv[0]) == DESCRIBED_PROGRAM else argv
+    return bool(words) and not words[0].startswith("-")
 
 
 def resolve_default_command(image: CustomImage) -> Command | StartFailure | None:

@@ -26,8 +26,9 @@ from kubelab.node.runtime.custom_images.image import CustomImage, ImageError, Pa
 from kubelab.node.runtime.filesystem.accounts import GROUP, PASSWD
 from kubelab.node.runtime.work import Behavior
 
-# Format 2 added `entrypoint`, `cmd` and a named `user`.
-FORMAT = 2
+# Format 2 added `entrypoint`, `cmd` and a named `user`. Format 3 added the URLs of databases, and
+# an image's own `calls` and `commands`.
+FORMAT = 3
 MAX_BYTES = 200_000
 MAX_ENTRIES = 100
 MAX_CALLS = 10
@@ -36,10 +37,13 @@ MAX_DEPTH = 10
 MAX_SECONDS = 3600
 MAX_RETRIES = 10
 MAX_WORKERS = 1000
+MIN_INTERVAL = 1
 # The accounts that every described image has, and the UID of any other name.
 BASE_USERS, NAMED_UID = {"root": 0, "nobody": 65534}, 1000
 
 PLACEHOLDER = re.compile(r"\{\{([^{}]{1,300})\}\}")
+# A scheme may name its driver, as in `postgresql+psycopg2`. `mongodb+srv` is not simulated.
+DATABASE_URL = re.compile(r"(postgres|postgresql|mysql|mariadb|mongodb|redis)(?:\+(?!srv)\w+)?://")
 POD_VALUES = ("pod.name", "pod.namespace", "pod.ip", "image.tag")
 REQUEST_VALUES = ("request.method", "request.path", "request.client")
 
@@ -49,12 +53,13 @@ _BEHAVIOR_FIELDS = (
 )
 _IMAGE_FIELDS = (
     "ports env requiredEnv user files logs startup cpuPerRequest cpu memory missingTags routes "
-    f"workers memoryPerSecond entrypoint cmd format {_BEHAVIOR_FIELDS}"
+    f"workers memoryPerSecond entrypoint cmd calls commands format {_BEHAVIOR_FIELDS}"
 )
 _ROUTE_FIELDS = (
     f"path method port status body headers log delay cpuPerRequest calls {_BEHAVIOR_FIELDS}"
 )
 _CALL_FIELDS = "name url timeout required errorStatus retries backoff"
+_OWN_CALL_FIELDS = "url timeout required retries backoff every"
 _BYTES = r"[0-9]{1,12}([KMG]i|[kMG])?"
 _DURATION = re.compile(r"(\d{1,9}(?:\.\d{1,9})?)(us|ms|s|m|)")
 _UNITS = {"us": 1e-6, "ms": 1e-3, "s": 1.0, "m": 60.0, "": 1.0}
@@ -62,7 +67,7 @@ _NULL = "tag:yaml.org,2002:null"
 
 
 class Dependency(NamedTuple):
-    """A call that a route makes before it responds."""
+    """A call to another server."""
 
     name: str
     url: str
@@ -71,6 +76,20 @@ class Dependency(NamedTuple):
     error_status: int
     retries: int = 0
     backoff: float = 0.0
+
+
+class OwnCall(NamedTuple):
+    """A call that a program makes when it starts and then, if `every` is set, at that interval."""
+
+    call: Dependency
+    every: float = 0.0
+
+
+class DescribedCommand(NamedTuple):
+    """Another command of an image, such as a migration, which has these words in this order."""
+
+    words: tuple[str, ...]
+    calls: tuple[OwnCall, ...]
 
 
 class Route(NamedTuple):
@@ -105,6 +124,17 @@ class ImageDescription(NamedTuple):
     missing_tags: tuple[str, ...]
     workers: int = 0
     leak_per_second: int = 0
+    calls: tuple[OwnCall, ...] = ()
+    commands: tuple[DescribedCommand, ...] = ()
+
+    def __repr__(self) -> str:
+        # This text decides the image's digest, which later fields must not change unless set.
+        fields = [
+            f"{name}={value!r}"
+            for name, value in self._asdict().items()
+            if value or name not in ("calls", "commands")
+        ]
+        return f"ImageDescription({', '.join(fields)})"
 
 
 def load(source: str | os.PathLike[str] | Mapping[str, object]) -> CustomImage:
@@ -157,6 +187,8 @@ def parse(text: str, file: str) -> CustomImage:
         missing_tags=tuple(fields.parse_text(n, "a tag") for n in fields.items("missingTags")),
         workers=fields.read_integer("workers", 0, 1, MAX_WORKERS),
         leak_per_second=fields.read_bytes("memoryPerSecond", 0),
+        calls=_parse_own_calls(file, fields.items("calls", MAX_CALLS)),
+        commands=_parse_commands(fields),
     )
     return CustomImage(
         base="alpine",
@@ -251,7 +283,8 @@ def _parse_route(
         raise fields.error(fields.nodes.get("port", node), "list this route's port under `ports`")
     values: tuple[str, ...] = (*POD_VALUES, *REQUEST_VALUES)
     calls = tuple(
-        _parse_dependency(file, call, values) for call in fields.items("calls", MAX_CALLS)
+        _parse_dependency(_FieldReader(file, call, _CALL_FIELDS, "a call"), values)
+        for call in fields.items("calls", MAX_CALLS)
     )
     values += tuple(f"calls.{call.name}" for call in calls if call.name)
     return Route(
@@ -273,10 +306,38 @@ def _parse_route(
     )
 
 
-def _parse_dependency(file: str, node: yaml.Node, values: tuple[str, ...]) -> Dependency:
-    fields = _FieldReader(file, node, _CALL_FIELDS, "a call")
-    expected = "a URL such as http://api/items or tcp://db:5432"
-    fields.read_matching_text("url", r"http://[^\s/].*|tcp://.+:\d{1,5}|.*\{\{.*", expected, True)
+def _parse_own_calls(file: str, nodes: list[yaml.Node]) -> tuple[OwnCall, ...]:
+    calls = []
+    for node in nodes:
+        fields = _FieldReader(file, node, _OWN_CALL_FIELDS, "a call outside a route")
+        every = fields.seconds("every")
+        if every is not None and every < MIN_INTERVAL:
+            raise fields.error(fields.nodes["every"], f"`every` must be at least {MIN_INTERVAL}s")
+        calls.append(OwnCall(_parse_dependency(fields, POD_VALUES), every or 0.0))
+    return tuple(calls)
+
+
+def _parse_commands(fields: _FieldReader) -> tuple[DescribedCommand, ...]:
+    node = fields.nodes.get("commands")
+    if node is None:
+        return ()
+    if not isinstance(node, yaml.MappingNode) or len(node.value) > MAX_ENTRIES:
+        expected = f"at most {MAX_ENTRIES} commands to their calls, as in `migrate: [{{url: …}}]`"
+        raise fields.error(node, f"`commands` must map {expected}")
+    commands = []
+    for key, value in node.value:
+        words = tuple(fields.parse_text(key, "a command").split())
+        if not words:
+            raise fields.error(key, "a command needs at least one word, such as `migrate`")
+        nodes = fields.parse_list(value, f"the calls of `{' '.join(words)[:50]}`", MAX_CALLS)
+        commands.append(DescribedCommand(words, _parse_own_calls(fields.file, nodes)))
+    return tuple(commands)
+
+
+def _parse_dependency(fields: _FieldReader, values: tuple[str, ...]) -> Dependency:
+    expected = "a URL such as http://api/items, postgres://USER:PASSWORD@db/shop or tcp://db:5432"
+    pattern = rf"http://[^\s/].*|tcp://.+:\d{{1,5}}|{DATABASE_URL.pattern}\S+|.*\{{\{{.*"
+    fields.read_matching_text("url", pattern, expected, True)
     return Dependency(
         name=fields.read_matching_text("name", r"[\w-]+", "a single word"),
         url=fields.read_template("url", values),
@@ -364,10 +425,13 @@ class _FieldReader:
 
     def items(self, key: str, limit: int = MAX_ENTRIES) -> list[yaml.Node]:
         node = self.nodes.get(key)
-        if node is None:
+        return [] if node is None else self.parse_list(node, f"`{key}`", limit)
+
+    def parse_list(self, node: yaml.Node, what: str, limit: int) -> list[yaml.Node]:
+        if node.tag == _NULL:
             return []
         if not isinstance(node, yaml.SequenceNode) or len(node.value) > limit:
-            raise self.error(node, f"`{key}` must be a list with at most {limit} entries")
+            raise self.error(node, f"{what} must be a list with at most {limit} entries")
         return list(node.value)
 
     def read_command(self, key: str) -> tuple[str, ...]:

@@ -26,6 +26,7 @@ from kubelab.node.runtime.filesystem.access import AccessChecks, NotPermitted
 from kubelab.node.runtime.filesystem.disk import (
     CGROUP_ROOT,
     Disk,
+    get_place,
     get_sandbox_directory,
     is_host_folder,
     normalize_path,
@@ -238,6 +239,11 @@ class FileSystem(AccessChecks):
     def is_mounted(self, path: str) -> bool:
         """Check whether a path is inside a volume."""
         return self._find_mount(normalize_path(path)) is not None
+
+    def get_place(self, path: str) -> str:
+        """Return what identifies a path inside a volume in the whole cluster, or else ""."""
+        mount = self._find_mount(path := normalize_path(path))
+        return get_place(self._runtime.node, _to_host_path(mount, path)) if mount else ""
 
     def _enter_process(self, path: str) -> tuple[FileSystem, str] | None:
         """Return the filesystem and the path in it that a path under `/proc/PID/root` refers to."""

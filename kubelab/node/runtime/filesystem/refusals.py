@@ -7,7 +7,7 @@ the current event. A program may carry on after a refusal, and only its last one
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from enum import StrEnum
+from enum import StrEnum, auto
 
 from kubelab.api.objects import Obj, freeze
 from kubelab.sim.kernel import Component
@@ -78,6 +78,11 @@ class Cause(StrEnum):
     NEEDS_TLS = "needs-tls"
     # The data directory of earlier versions of PostgreSQL.
     OLD_DATA_DIRECTORY = "old-data-directory"
+    # The version of PostgreSQL that has created the data, and the server's own `version`.
+    OTHER_VERSION = "other-version"
+    # What a database's refusal is about, a true value under its `LoginFault`, and for
+    # an ignored password its `variable` and the `statement` that changes it.
+    LOGIN_REFUSED = "login-refused"
     # The rest are kubelab's own limits (see `gaps.py`). A program that a stand-in has replaced, a
     # command that was not run, and an image whose program is guessed from its name.
     STAND_IN = "stand-in"
@@ -98,6 +103,25 @@ class Cause(StrEnum):
     UNKNOWN_STORAGE = "unknown-storage"
     # An image that is treated as missing, although its registry may have it.
     UNKNOWN_IMAGE = "unknown-image"
+
+
+class LoginFault(StrEnum):
+    """Why a database has refused a login. "Ignored" means that only its variables have it."""
+
+    IGNORED_PASSWORD = auto()
+    IGNORED_USER = auto()
+    IGNORED_DATABASE = auto()
+    # The server's password is the one from its disk, from `ALTER USER`, or from its start.
+    FIRST_PASSWORD = auto()
+    ALTERED_PASSWORD = auto()
+    WRONG_PASSWORD = auto()
+    WHITESPACE = auto()
+    NO_PASSWORD = auto()
+    NEEDLESS_PASSWORD = auto()
+    UNKNOWN_USER = auto()
+    UNKNOWN_DATABASE = auto()
+    AUTH_SOURCE = auto()
+    OTHER_PROTOCOL = auto()
 
 
 # The causes for which the manifest may work on a real cluster.

@@ -4,8 +4,8 @@ Each connects to a server, by default the one in its own pod, and logs in. It th
 statements on its command line or, if there are none, those on stdin. A client is called again after
 each response and each line of input, and keeps its state in `script.heard`.
 
-Upstream: the clients in the official Docker Hub images. Of SQL, only selecting a number and listing
-the databases are simulated.
+Upstream: the clients in the official Docker Hub images. Of SQL, only selecting a number, listing
+the databases and changing a password are simulated.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from urllib.parse import unquote, urlsplit
 
 from kubelab.api.command_line import NotSimulated, Options, Syntax
 from kubelab.node.programs import databases, redis_protocol
-from kubelab.node.programs.databases import Login, LoginResult
+from kubelab.node.programs.logins import Login, LoginResult, PasswordChange, record_refused_login
 from kubelab.node.programs.shell.language.control import AGAIN, READ
 from kubelab.node.programs.shell.language.invocation import build_environment
 
@@ -111,6 +111,18 @@ PROMPTS = {
     "mongosh": "test> ",
     "redis-cli": "{host}:{port}> ",
 }
+# The statements that change a password.
+_PASSWORD = r"'(?P<password>(?:[^']|'')*)'"
+PASSWORD_CHANGES = {
+    "psql": r'(?i)alter\s+(?:user|role)\s+"?(?P<user>[\w$-]+)"?\s+(?:with\s+)?(?:encrypted\s+)?'
+    rf"password\s+{_PASSWORD}",
+    "mysql": r"(?i)alter\s+user\s+['`\"]?(?P<user>[\w$-]+)['`\"]?(?:@\S+)?\s+identified\s+"
+    rf"(?:with\s+\S+\s+)?by\s+{_PASSWORD}",
+    "mongosh": r"db(?:\.getSiblingDB\(.admin.\))?\.changeUserPassword\(\s*['\"](?P<user>[\w$-]+)"
+    r"['\"]\s*,\s*(?P<quote>['\"])(?P<password>.*)(?P=quote)\s*\)",
+}
+# A semicolon ends a statement, except in quotes.
+STATEMENT = re.compile(r"""(?:'[^']*'|"[^"]*"|[^;])+""")
 
 
 @dataclass
@@ -225,7 +237,12 @@ def run_client(script: Script, name: str, args: list[str]) -> int | type[AGAIN] 
         text = session.statements.pop(0).strip()
         if text and session.name == "redis-cli":
             return _send_redis_command(script, session, text)
-        for statement in filter(None, map(str.strip, text.split(";"))):
+        statements = list(filter(None, map(str.strip, STATEMENT.findall(text))))
+        for position, statement in enumerate(statements, 1):
+            if match := re.fullmatch(PASSWORD_CHANGES[session.name], statement):
+                session.statements.insert(0, ";".join(statements[position:]))
+                change = PasswordChange(match["user"], match["password"].replace("''", "'"))
+                return _send(script, session, change)
             _run_statement(script, session, statement)
     return 0
 
@@ -277,15 +294,29 @@ def on_response(script: Script, exchange: Exchange, session: Session) -> int | N
         script.write(
             f"{_format_for_terminal(reply) if is_typed else databases.format_reply(reply)}\n"
         )
+    elif session.is_connected:
+        return _report_password_change(script, session, result)
     elif not isinstance(result, LoginResult):
         script.error("kubelab: this server is a stand-in, so the password was not checked")
     elif result.error:
         prefix = _PSQL.format(host=host, port=session.port) if name == "psql" else ""
         script.error(prefix + result.error)
+        record_refused_login(script.process, result)
         return client.code
     else:
         session.databases = result.databases
     session.is_connected = True
+    return None
+
+
+def _report_password_change(script: Script, session: Session, result: object) -> int | None:
+    if not isinstance(result, LoginResult):
+        script.error("kubelab: this server is a stand-in, so the password was not changed")
+    elif result.error:
+        script.error(result.error)
+        return None if session.is_interactive or result.error.startswith("kubelab:") else 1
+    elif not session.is_quiet:
+        script.write({"psql": "ALTER ROLE\n", "mongosh": "{ ok: 1 }\n"}.get(session.name, ""))
     return None
 
 

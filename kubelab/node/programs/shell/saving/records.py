@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from kubelab.node.programs.databases import Login
+from kubelab.node.programs.logins import Login, PasswordChange
 from kubelab.node.programs.shell.language.script import PromptState
 from kubelab.node.programs.shell.language.streams import RedirectFrame
 from kubelab.node.programs.shell.language.variables import SavedVariable
@@ -151,7 +151,7 @@ class SavedRequest(NamedTuple):
 
     verb: str
     name: str
-    more: tuple[str | bool | float | Headers | Login | Benchmark | None, ...]
+    more: tuple[str | bool | float | Headers | Login | Benchmark | PasswordChange | None, ...]
     conf: Obj
     tool: str
 

@@ -1,0 +1,122 @@
+"""What a client sends to log in to a database, what the server replies, and database URLs.
+
+Upstream: the connection URLs of libpq, MySQL, MongoDB and Redis. Not simulated: TLS, and all
+options but MongoDB's `authSource`.
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+from urllib.parse import parse_qs, unquote, urlsplit
+
+from kubelab.node.runtime.custom_images.description import DATABASE_URL
+from kubelab.node.runtime.filesystem.refusals import Cause, LoginFault
+from kubelab.node.runtime.process import Process
+
+# The server that each scheme speaks to, with its default port and user.
+SCHEMES = {
+    "postgres": ("postgres", 5432, "postgres"),
+    "postgresql": ("postgres", 5432, "postgres"),
+    "mysql": ("mysql", 3306, "root"),
+    "mariadb": ("mysql", 3306, "root"),
+    "mongodb": ("mongo", 27017, ""),
+    "redis": ("redis", 6379, ""),
+}
+
+
+class Login(NamedTuple):
+    """A client's attempt to log in to a database. The response is a `LoginResult`."""
+
+    user: str = ""
+    password: str = ""
+    database: str = ""
+    # Whether the client uses the server's Unix socket.
+    is_local: bool = False
+
+    def __repr__(self) -> str:
+        return f"login as {self.user}" if self.user else "login"
+
+
+class AppLogin(NamedTuple):
+    """The login of an app, which will use the same one again. An empty `protocol` suits any."""
+
+    login: Login
+    protocol: str = ""
+
+    def __repr__(self) -> str:
+        return repr(self.login)
+
+
+class PasswordChange(NamedTuple):
+    """A statement such as `ALTER USER`, from a client that has logged in."""
+
+    user: str
+    new_password: str
+
+    def __repr__(self) -> str:
+        return f"a new password for {self.user}"
+
+
+class LoginResult(NamedTuple):
+    """The names of the server's databases, or its error for a refused login.
+
+    Attributes:
+        fault: The reason for the refusal, which the error usually keeps to itself.
+        subject: The user, the database or the program that the fault is about.
+        variable: The server's variable that the client agrees with, but that its data does not.
+    """
+
+    databases: tuple[str, ...] = ()
+    error: str = ""
+    fault: LoginFault | None = None
+    subject: str = ""
+    variable: str = ""
+
+    @property
+    def values(self) -> dict[str, object]:
+        """The values of a refusal with the cause `LOGIN_REFUSED`."""
+        statement = "db.changeUserPassword" if self.variable.startswith("MONGO") else "ALTER USER"
+        return {str(self.fault): True, "variable": self.variable, "statement": statement}
+
+
+class DatabaseUrl(NamedTuple):
+    """A parsed URL. `shown` is the URL without its password and its options."""
+
+    host: str
+    port: int
+    request: AppLogin
+    shown: str
+
+
+def parse_database_url(url: str) -> DatabaseUrl | None:
+    """Parse a database's URL, or return None for any other. Raises ValueError."""
+    match = DATABASE_URL.match(url)
+    if match is None:
+        return None
+    protocol, port, user = SCHEMES[match[1]]
+    parts = urlsplit(url)
+    if "@" in parts.path + parts.query + parts.fragment:
+        raise ValueError("a character of the password is not percent-encoded")
+    user, database = unquote(parts.username or "") or user, unquote(parts.path.strip("/"))
+    if protocol == "postgres":
+        database = database or user
+    elif protocol == "mongo":
+        # MongoDB looks for the user in this database.
+        database = parse_qs(parts.query).get("authSource", [database])[0]
+    request = AppLogin(Login(user, unquote(parts.password or ""), database), protocol)
+    return DatabaseUrl(parts.hostname or "localhost", parts.port or port, request, hide_login(url))
+
+
+def hide_login(url: str) -> str:
+    """Return a database's URL without its user, password and options, and any other unchanged."""
+    if not DATABASE_URL.match(url):
+        return url
+    scheme, _, rest = url.partition("://")
+    address, slash, database = rest.rpartition("@")[2].partition("?")[0].partition("/")
+    return f"{scheme}://{address.removesuffix(':')}{slash}{database}"
+
+
+def record_refused_login(process: Process, result: LoginResult) -> None:
+    """Record the server's reason as the cause of whatever the client now does about it."""
+    if result.fault:
+        process.files.record_refusal(Cause.LOGIN_REFUSED, result.subject, **result.values)

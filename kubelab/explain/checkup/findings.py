@@ -66,7 +66,7 @@ def run_checkup(problems: Problems) -> list[Concern]:
         given |= Needs.OPEN
     if problems.event >= len(cluster.trace):
         given |= Needs.PRESENT
-    if cluster.imported is None and not cluster.followed:
+    if cluster.imported is None and not cluster.history.followed:
         given |= Needs.SIMULATED
     return merge(one for detect, needs in DETECTORS if needs in given for one in detect(problems))
 

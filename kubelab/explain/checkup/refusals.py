@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.credentials.users import SERVICE_ACCOUNT
 from kubelab.api.helpers.links import labels
+from kubelab.api.helpers.links.names import is_built_in
 from kubelab.api.helpers.links.record import Grade, Miss
 from kubelab.api.objects import Obj, get, labels_of, namespace_of
 from kubelab.api.rbac.rules import AccessAttributes
@@ -111,6 +112,10 @@ def _list_guarded(stored: Stored, subject: Subject) -> list[Subject]:
 def iter_denials(problems: Problems) -> Iterator[Concern]:
     """Yield the slips in roles and bindings for which an account would still be refused."""
     stored = problems.stored
+    # Only a binding of the user's can have a slip, and reading the trace takes longer than this.
+    bindings = (*stored.list_kind("RoleBinding"), *stored.list_kind("ClusterRoleBinding"))
+    if all(map(is_built_in, bindings)):
+        return
     for denial in list_last_denials(problems.cluster, problems.event):
         miss = find_access_miss(problems, denial)
         if miss is None or not _is_slip(miss):

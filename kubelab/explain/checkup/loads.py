@@ -21,6 +21,7 @@ from kubelab.explain.records.holds import find_subject
 from kubelab.explain.records.load_counts import list_latest_seconds
 from kubelab.explain.traffic.loads import find_target
 from kubelab.explain.traffic.packets import find_service
+from kubelab.network.headers import get_header
 from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
@@ -34,11 +35,13 @@ def iter_failing_loads(problems: Problems) -> Iterator[Concern]:
     requests: Counter[tuple[Subject | None, str]] = Counter()
     errors: dict[tuple[Subject | None, str], Counter[FailureOrigin]] = {}
     names: dict[tuple[Subject | None, str], str] = {}
+    hosts: dict[tuple[Subject | None, str], str] = {}
     overloads: dict[tuple[Subject | None, str], Concern | None] = {}
     for load in getattr(cluster.world.components.get("load"), "loads", {}).values():
         if seconds := list_latest_seconds(cluster, load, problems.event):
             target = find_target(moment, load.spec)
             names.setdefault(target, load.name)
+            hosts.setdefault(target, get_header(load.spec.headers, "Host") or target[1])
             overloads[target] = overloads.get(target) or find_overload(problems, load, seconds)
             requests[target] += sum(one.requests for one in seconds)
             errors.setdefault(target, Counter()).update(load.recorder.count_origins(seconds))
@@ -50,7 +53,7 @@ def iter_failing_loads(problems: Problems) -> Iterator[Concern]:
         symptom = f"{share:.0%} of the requests to {name} fail"
         failed_at = Subject("Service", find_service(moment, origin.address, 0)[0])
         about = [one for end in (service, failed_at) if end for one in _list_ends(problems, end)]
-        about += list(_iter_routes(problems, name))
+        about += list(_iter_routes(problems, hosts[service, name]))
         root = find_root(problems, origin) or overloads[service, name]
         concern = build_concern(
             problems,

@@ -3,6 +3,7 @@
 import pytest
 
 from kubelab import Cluster, views
+from kubelab.addons.ingress import nginx
 from kubelab.explain.checkup.findings import list_keys, run_checkup
 from kubelab.explain.checkup.record import Harm
 from kubelab.explain.health.problems import Problems
@@ -84,6 +85,19 @@ def test_requests_that_time_out_on_a_busy_node_lead_to_the_missing_cpu_request()
                           resources: {requests: {cpu: "3"}}}]}}}}""")
     c.run(25)
     assert any("container server has no CPU request" in one.text for one in list_findings(c))
+
+
+def test_an_ingress_is_found_by_the_host_header_of_a_failing_load():
+    c = start()
+    c.apply(nginx.MANIFEST)
+    c.kubectl("create ingress site --class=nginx --rule=shop.example.com/=api:80")
+    c.run(70)
+    url = "http://ingress-nginx-controller.ingress-nginx/items"
+    c.load.start(url, rps=5, headers={"Host": "shop.example.com"})
+    c.run(6)
+    diagnosis = str(c.diagnose("ingress/site"))
+    assert "no rule matches shop.example.com/items" in diagnosis
+    assert "succeed" not in diagnosis
 
 
 def test_requests_that_were_always_slow_are_a_quiet_finding():

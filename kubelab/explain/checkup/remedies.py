@@ -67,21 +67,24 @@ def offer_mends(
         return list(map(TriedMend, mends))
     targets = [one for one in _list_parts(concerns) if _identify(one.miss) == _identify(miss)]
     max_events = MAX_ASKED_EVENTS if is_asked else MAX_UNASKED_EVENTS
-    count, offers = 2 if are_simultaneous(problems, miss) else 1, []
+    count = 2 if are_simultaneous(problems, miss) else 1
+    if not (is_asked or forks.can_run(cluster)):
+        return list(map(TriedMend, mends[:count]))
+    offers, insufficient = [], []
     for mend in mends:
-        if not (is_asked or forks.can_run(cluster)):
-            offers.append(TriedMend(mend))
-            continue
-        # A rollout that cannot end in time is only begun, to see whether the cluster accepts it.
-        is_too_long = _count_replaced_pods(problems, mend) * MIN_EVENTS_PER_POD > max_events
-        limit = forks.MAX_EVENTS * is_asked if is_too_long else max_events
-        trial = _try_on(cluster, mend, _FindingsGo(cluster, targets, concerns), limit)
+        if _count_replaced_pods(problems, mend) * MIN_EVENTS_PER_POD > max_events:
+            # A rollout that cannot end in time is only begun, to see whether it is accepted.
+            max_events = min(max_events, forks.MAX_EVENTS * is_asked)
+        trial = _try_on(cluster, mend, _FindingsGo(cluster, targets, concerns), max_events)
         max_events -= len(trial.fork.trace) - len(cluster.trace)
-        if trial.verdict not in (Verdict.REFUSED, Verdict.HARMFUL):
-            offers.append(TriedMend(mend._replace(is_fix=trial.verdict is Verdict.FIX), trial))
-        if sum(one.mend.is_fix for one in offers) == count:
+        tried = TriedMend(mend._replace(is_fix=trial.verdict is Verdict.FIX), trial)
+        if trial.verdict is Verdict.NOT_ENOUGH:
+            insufficient.append(tried)
+        elif trial.verdict in (Verdict.FIX, Verdict.UNTRIED):
+            offers.append(tried)
+        if len(offers) == count:
             break
-    return ([one for one in offers if one.mend.is_fix] or offers)[:count]
+    return offers or insufficient[:count]
 
 
 def _count_replaced_pods(problems: Problems, mend: Mend) -> int:

@@ -14,7 +14,7 @@ edits:
 - [word, RoleBinding, subjects.0.namespace, default, town]
 trials:
 - ["kubectl exec -n town reader -- curl -sS -m 30 http://library-0.catalog.default:5678/", hello]
-- ["kubectl get secrets --as=system:serviceaccount:town:archivist", No resources]
+- ["kubectl get secrets --as=system:serviceaccount:town:archivist && echo granted", granted]
 ---
 apiVersion: v1
 kind: PersistentVolume

@@ -64,7 +64,7 @@ def test_a_remedy_is_previewed_applied_and_undone(c, page):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("host", ["show", "by message", "plain"])
+@pytest.mark.parametrize("host", mark_others(["show", "by message", "plain"], "sweep", keep=1))
 def test_python_applies_a_remedy(c, host):
     c.kubectl("set selector service web app=wbe")
     by = "message" if host == "by message" else None
@@ -111,6 +111,7 @@ def test_forks_do_not_nest_and_those_with_work_can_be_reopened(c, page):
         assert page.head["console"]["undo"] == fork["last"] == CREATE.format(max(names))
 
 
+@pytest.mark.sweep
 @pytest.mark.slow
 def test_a_question_is_kept_only_if_it_has_the_users_own_change(page):
     for lines in ([], [CREATE.format("mine")]):
@@ -160,7 +161,7 @@ CASES = [(name, where) for name in PREVIEWS for where in ("copy", "now")]
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("name", "where"), mark_others(CASES, "sweep", keep=CASES[::3]))
+@pytest.mark.parametrize(("name", "where"), mark_others(CASES, "sweep", keep=CASES[::5]))
 def test_apply_works_from_an_earlier_step(c, page, name, where):
     tab, value, result = PREVIEWS[name]
     if tab == "traffic":

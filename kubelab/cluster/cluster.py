@@ -563,7 +563,8 @@ class Cluster(InspectionMixin):
         """Create or update objects, as `kubectl apply` does.
 
         Args:
-            manifest: A path, YAML text, a dictionary or a list of dictionaries.
+            manifest: The path of a file or a folder, YAML text, a dictionary or a list of
+                dictionaries.
 
         Returns:
             The objects as the API server stored them.
@@ -885,7 +886,7 @@ class Cluster(InspectionMixin):
         """
         from kubelab.addons.load.client import LoadClient
 
-        return LoadClient(self)
+        return LoadClient(self, partial(_find_entry_address, self))
 
     @property
     def dns(self) -> podclient.DnsClient:
@@ -1382,6 +1383,8 @@ class Cluster(InspectionMixin):
             self.terminal_session.copy_files(files)
         # Generated code passes `pause=0`, and has to keep the timing of what it repeats.
         is_own = pause > 0 and notices.is_called_by_user()
+        if is_own and files is None:
+            self.terminal_session.advise_on_real_files(script, is_magic=False)
         with self.startup.track_call(self) if is_own else nullcontext():
             return self.terminal_session.run(
                 script, pause=pause, timeout=timeout, echo=echo, explains=True
@@ -2057,6 +2060,12 @@ class Watch(PublicApi):
         if not self.closed:
             self.closed = True
             self._cluster.act(self._client, "close", self._token)
+
+
+def _find_entry_address(cluster: Cluster, host: str, port: int) -> str | None:
+    from kubelab.tools.standins.routes import find_entry_address
+
+    return find_entry_address(cluster, host, port)
 
 
 def _advise_on_kubectl(cluster: Cluster, args: str | Sequence[str], error: str) -> list[str]:

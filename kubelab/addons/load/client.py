@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import re
 import warnings
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING
+from urllib.parse import urlsplit
 
 from kubelab.addons.load import generator as generators
 from kubelab.addons.load.generator import MAX_RUNNING_LOADS, NAME, LoadGenerator, get_rate_at
@@ -47,8 +48,10 @@ class LoadClient(PublicApi):
         >>> c.load.stop()
     """
 
-    def __init__(self, cluster: ClusterLike) -> None:
-        self._cluster = cluster
+    def __init__(
+        self, cluster: ClusterLike, find_address: Callable[[str, int], str | None]
+    ) -> None:
+        self._cluster, self._find_address = cluster, find_address
 
     @property
     def names(self) -> list[str]:
@@ -102,7 +105,8 @@ class LoadClient(PublicApi):
         call waits for its whole timeout before it fails.
 
         Args:
-            url: An `http` or `https` URL. Certificates are not checked.
+            url: An `http` or `https` URL. Certificates are not checked. Unless the source is a pod,
+                the host of an Ingress or an HTTPRoute is reached from outside the cluster.
             rps: The requests per second, from 0 to 10,000. The default is 10. It can also be a
                 function of the seconds since this call, which is evaluated once per second and
                 must always return the same rate for the same time.
@@ -122,8 +126,8 @@ class LoadClient(PublicApi):
                 that uses CoreDNS's CPU. Python apps always look up the names that they call.
 
         Raises:
-            ValueError: An argument is invalid, the source pod is not running, or too many loads are
-                running.
+            ValueError: An argument is invalid, the source pod or the ingress controller is not
+                running, or too many loads are running.
             ApiError: The source pod does not exist.
 
         Example:
@@ -162,9 +166,26 @@ class LoadClient(PublicApi):
                 spec = spec._replace(namespace=_validate_label(namespace, "namespace"))
             if source is not None:
                 spec = self._with_source(spec, to_text(source), namespace)
+            known = load.spec.address if load and load.spec.url == url else ""
+            spec = spec._replace(address=self._resolve_entry(spec, known))
             if NAME not in cluster.world.components:
                 cluster.act("you", "add_load_generator", generators.install_generator)
             cluster.act(NAME, "begin", name, spec)
+
+    def _resolve_entry(self, spec: LoadSpec, known: str) -> str:
+        """Return the address of an Ingress's host, as the terminal's curl finds it, or else ""."""
+        parts = urlsplit(spec.url)
+        host, port = parts.hostname or "", parts.port or (443 if parts.scheme == "https" else 80)
+        # For the default client, a name without a dot is that of a Service.
+        if spec.source != OUTSIDE and (spec.source or "." not in host):
+            return ""
+        address = self._find_address(host, port)
+        if address == "" and not known:
+            raise ValueError(
+                f"no ingress controller or Gateway serves {host} on port {port}; install one, or "
+                "wait until it is running"
+            )
+        return address or known
 
     def _with_source(self, spec: LoadSpec, source: str, namespace: str | None) -> LoadSpec:
         cluster = self._cluster

@@ -22,6 +22,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from heapq import heappop, heappush
 from math import ceil, log
+from urllib.parse import urlsplit
 
 from kubelab.addons.load import apps, narration, waits
 from kubelab.addons.load.paths import is_running
@@ -333,9 +334,12 @@ class LoadGenerator(Component):
     def _find_client(self, load: Load) -> Client | None:
         """Return the sender of a load's requests. A load stops when its source pod does."""
         spec, components = load.spec, self.world.components
-        if spec.source == OUTSIDE:
-            address = components[f"kernel/{OUTSIDE}"].node_ip
-            return Client(OUTSIDE, OUTSIDE, address, resolvconf.NODE_CONF) if address else None
+        if spec.source == OUTSIDE or spec.address:
+            address, conf = components[f"kernel/{OUTSIDE}"].node_ip, resolvconf.NODE_CONF
+            if spec.address:
+                entry = {"ip": spec.address, "hostnames": [urlsplit(spec.url).hostname]}
+                conf = freeze({**conf, "hosts": [entry]})
+            return Client(OUTSIDE, OUTSIDE, address, conf) if address else None
         if not spec.source:
             return self._get_own_client(load)
         runtime = components.get(f"runtime/{spec.node}")

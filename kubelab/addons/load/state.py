@@ -34,6 +34,8 @@ class LoadSpec(NamedTuple):
         worker_gap: The shortest time between two requests of one worker, in seconds.
         body: The request body.
         dns_cache: Whether the client and the servers reuse the results of DNS lookups.
+        address: Where the host leads, if it is that of an Ingress or an HTTPRoute. The client is
+            then outside the cluster.
     """
 
     url: str
@@ -50,6 +52,7 @@ class LoadSpec(NamedTuple):
     worker_gap: float = 0.0
     body: str = ""
     dns_cache: bool = True
+    address: str = ""
 
 
 class Load:

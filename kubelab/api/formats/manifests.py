@@ -25,6 +25,8 @@ from typing import Any
 from kubelab.api.formats import bodies, yamlreader
 from kubelab.sim.tree import Obj, freeze
 
+# The files of a folder that count as manifests.
+SUFFIXES = (".yaml", ".yml", ".json")
 # The largest manifests in common use, which contain operators' CRDs, are about 5 MB.
 MAX_MANIFEST_BYTES = 10_000_000
 YAML_ERROR_PREFIX = "error converting YAML to JSON: "
@@ -67,6 +69,14 @@ def read_file(path: str | os.PathLike[str]) -> str:
         data = file.read(MAX_MANIFEST_BYTES + 1)
     _check_size(len(data))
     return decode_manifest(data)
+
+
+def list_folder(path: str | os.PathLike[str]) -> list[str]:
+    """Return the manifests directly in a folder, in kubectl's order. Raises FileNotFoundError."""
+    paths = [os.path.join(path, name) for name in sorted(os.listdir(path))]
+    if files := [one for one in paths if one.endswith(SUFFIXES) and os.path.isfile(one)]:
+        return files
+    raise FileNotFoundError(f'the folder "{path}" has no file that ends in {", ".join(SUFFIXES)}')
 
 
 def read_text_or_path(manifest: Any) -> str:

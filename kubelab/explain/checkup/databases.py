@@ -84,10 +84,10 @@ def _iter_refused_logins(problems: Problems, database: Database) -> Iterator[Con
     }
     apps: set[Subject] = set()
     for pod in filter(is_active, stored.list_kind("Pod")) if results else ():
-        result, ns = results.get(get(pod, "status", "podIP"), (None, 0))
-        if result is None or not _has_run_since(pod, ns):
+        refusal = results.get(get(pod, "status", "podIP"))
+        if refusal is None or not _has_run_since(pod, refusal[1]):
             continue
-        subject, cause = get_subject(pod), _describe(result, database)
+        subject, cause = get_subject(pod), _describe(refusal[0], database)
         if (app := find_app(stored, subject)) in apps:
             continue
         apps.add(app)

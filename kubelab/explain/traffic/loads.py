@@ -10,6 +10,7 @@ from kubelab.api.objects import key_of, name_of, namespace_of
 from kubelab.explain.past import split_name
 from kubelab.explain.records.actions import get_action_log
 from kubelab.explain.traffic.packets import find_service, shorten
+from kubelab.network.addresses import is_address
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reasons import Subject
 
@@ -48,6 +49,10 @@ def _parse_host(url: str) -> str:
 def find_target(moment: SnapshotLike, spec: LoadSpec) -> tuple[Subject | None, str]:
     """Return the Service that a load's URL names, if there is one, and what to call the target."""
     host, home = _parse_host(spec.url), split_name(spec.source)[0] or spec.namespace
+    virtual_host = next((text for name, text in spec.headers if name.lower() == "host"), "")
+    if spec.address or (virtual_host and is_address(host)):
+        # The Service at that address is only the proxy's.
+        return None, f"{virtual_host or host}{urlsplit(spec.url).path.rstrip('/')}"
     key = _find_key(moment, host if "." in host else f"{host}.{home}")
     return (Subject("Service", key), shorten(key)) if key else (None, host)
 

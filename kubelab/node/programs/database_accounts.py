@@ -41,10 +41,9 @@ class Accounts:
     def parse(cls, text: str) -> Self | None:
         """Read what `dump` has written. Data from earlier releases has only the first two parts."""
         try:
-            passwords, databases, version, altered, *_ = [*json.loads(text), "", ()]
+            passwords, databases, *more = json.loads(text)
+            version, altered = more or ("", ())
             names = tuple(map(str, databases))
-            if not isinstance(databases, list):
-                return None
             return cls(dict(passwords), names, str(version), tuple(map(str, altered)))
         except (ValueError, TypeError):
             return None

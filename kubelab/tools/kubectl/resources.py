@@ -239,8 +239,7 @@ def read_sources(session: Session, path: str) -> list[tuple[str, str]]:
         return [
             text
             for inner in paths
-            if inner.endswith((".yaml", ".yml", ".json"))
-            or (deep and filesystem.is_directory(inner))
+            if inner.endswith(manifests.SUFFIXES) or (deep and filesystem.is_directory(inner))
             for text in read_sources(session, inner)
         ]
     if not filesystem.exists(path):

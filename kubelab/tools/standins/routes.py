@@ -86,6 +86,31 @@ def find_routes(local: LocalCluster) -> list[Route]:
         return list(_RouteFinder(local).iter_routes())
 
 
+def find_entry_address(cluster: ManagedCluster, host: str, port: int) -> str | None:
+    """Return the address at which an outside client reaches the host of an Ingress or HTTPRoute.
+
+    It is "" if nothing serves the host on that port, and None if no such object has the host.
+    """
+    local = LocalCluster("kubelab", "kubelab", cluster, has_tunnel=True)
+    if host not in _list_hosts(local):
+        return None
+    routes = (one for one in find_routes(local) if host in one.hosts and one.port == port)
+    return next((one.address for one in routes if one.address), "")
+
+
+def _list_hosts(local: LocalCluster) -> tuple[str, ...]:
+    hosts = [
+        rule.get("host", "")
+        for ingress in local.list_objects("Ingress")
+        for rule in get(ingress, "spec", "rules", default=())
+    ]
+    definition = "httproutes.gateway.networking.k8s.io"
+    if local.find_object("CustomResourceDefinition", definition) is not None:
+        for route in local.list_objects(definition):
+            hosts += get(route, "spec", "hostnames", default=())
+    return tuple(dict.fromkeys(host for host in hosts if host and "*" not in host))
+
+
 def list_tcp_ports(service: Obj) -> list[Obj]:
     ports = service["spec"].get("ports") or ()
     return [port for port in ports if port.get("protocol", "TCP") == "TCP"]
@@ -115,19 +140,7 @@ class _RouteFinder:
         self.addresses = {node: address for node, address in addresses.items() if address}
         # Loopback stands for the first node that is powered on.
         self.entry_node = next((node for node in self.addresses if local.is_powered_on(node)), "")
-        self.hosts = self._list_hosts() if self.ingress_pods else ()
-
-    def _list_hosts(self) -> tuple[str, ...]:
-        hosts = [
-            rule.get("host", "")
-            for ingress in self.local.list_objects("Ingress")
-            for rule in get(ingress, "spec", "rules", default=())
-        ]
-        definition = "httproutes.gateway.networking.k8s.io"
-        if self.local.find_object("CustomResourceDefinition", definition) is not None:
-            for route in self.local.list_objects(definition):
-                hosts += get(route, "spec", "hostnames", default=())
-        return tuple(dict.fromkeys(host for host in hosts if host and "*" not in host))
+        self.hosts = _list_hosts(local) if self.ingress_pods else ()
 
     def iter_routes(self) -> Iterator[Route]:
         if not self.entry_node:

@@ -11,6 +11,7 @@ from os.path import exists, isfile
 from posixpath import basename, isabs, normpath, splitext
 
 from kubelab.api.clusterlike import ClusterLike
+from kubelab.api.helpers.removed_versions import describe_successor
 from kubelab.tools.kubectl import options
 from kubelab.tools.terminal import command_text, manifest_errors
 from kubelab.tools.terminal.advice import arguments, patches
@@ -35,6 +36,7 @@ PASTED = re.compile(f"[{''.join(REMEDIES)}]")
 PROSE = re.compile(r"(?:^| )#.*|(?<=\w)\u2019(?=\w)|(?<=\w )[\u2013\u2014](?= \w)")
 CONTEXT_LENGTH = 12
 MISSING_PATH = re.compile(r'error: the path "([^"]+)" does not exist')
+UNKNOWN_KIND = re.compile(r'no matches for kind "(\w+)" in version "([^"]+)"')
 OMITTED_EVENTS = (
     "describe has left out the events. To see them, give one object's full name, or add "
     "--show-events."
@@ -115,6 +117,11 @@ def advise_on_command(
 
 def advise_on_arguments(command: str, stderr: str, cluster: ClusterLike) -> list[str]:
     """Do the same without a terminal's files."""
+    successors = (
+        describe_successor(version, kind) for kind, version in UNKNOWN_KIND.findall(stderr)
+    )
+    if sentences := list(dict.fromkeys(filter(None, successors))):
+        return sentences
     for name, *words in command_text.list_simple_commands(command):
         if name in ("kubectl", "k") and (advice := arguments.advise(words, stderr, cluster)):
             return [advice]
@@ -135,8 +142,10 @@ def advise_on_warning(command: str, stderr: str, cluster: ClusterLike) -> list[s
     return advise_on_arguments(command, stderr, cluster)
 
 
-def advise_on_real_files(commands: list[str], files: TerminalFiles) -> dict[str, Remarks]:
-    """Say how `%%terminal` gets the files that its commands name and only the real folder has."""
+def advise_on_real_files(
+    commands: list[str], files: TerminalFiles, *, is_magic: bool
+) -> dict[str, Remarks]:
+    """Say how a script gets the files that its commands name and only the real folder has."""
     reader = command_text.PathReader(files.script.variable)
     paths = {
         command: [
@@ -155,10 +164,11 @@ def advise_on_real_files(commands: list[str], files: TerminalFiles) -> dict[str,
     source, *others = {normpath(path) for named in paths.values() for path in named} or {"."}
     if others or source != basename(source) or not isfile(source):
         source = "."
-    advice = (
-        "is beside the notebook, but this terminal has its own files. "
-        f"Begin the cell with `%%terminal --files {shlex.quote(source)}`."
-    )
+    if is_magic:
+        remedy = f"Begin the cell with `%%terminal --files {shlex.quote(source)}`."
+    else:
+        remedy = f'Pass `files="{source}"` to `c.terminal`.'
+    advice = f"is beside the notebook, but this terminal has its own files. {remedy}"
     return {
         command: Remarks(missing={path: f"{path} {advice}" for path in _expand_dot(named)})
         for command, named in paths.items()

@@ -709,12 +709,14 @@ class TerminalSession:
         self._echo(text)
         self._report(reason)
 
-    def advise_on_real_files(self, text: str) -> None:
-        """Prepare hints for a `%%terminal` cell whose commands name files beside the notebook."""
+    def advise_on_real_files(self, text: str, *, is_magic: bool = True) -> None:
+        """Prepare hints for a script whose commands name files beside the notebook."""
         commands = [
             one for _, one, is_complete in split_commands(_split_lines(text)) if is_complete
         ]
-        self._remarks = remarks.advise_on_real_files(commands, TerminalFiles(self._computer.shell))
+        self._remarks = remarks.advise_on_real_files(
+            commands, TerminalFiles(self._computer.shell), is_magic=is_magic
+        )
 
     def read_cell_files(self, text: str) -> tuple[Copies, Mapping[str, str]]:
         """Read what an experiment's commands need: the copies, and the files for `lend_files`."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 
 from kubelab.api import kinds
+from kubelab.api.helpers.removed_versions import describe_successor
 from kubelab.api.schema import openapi
 from kubelab.tools.terminal.advice.fields import Advice, Field, find_similar, fits, list_misfits
 
@@ -60,6 +61,8 @@ def advise_on_header(root: Field) -> Advice:
     if not version or not kind:
         line = f"kind: {examples[1]}" if version else f"apiVersion: {examples[0]}"
         return Advice(root.row, f"Add `{line}` at the top level.")
+    if successor := describe_successor(version.text, kind.text):
+        return Advice(version.row, successor)
     group = version.text.rpartition("/")[0]
     if "." in group and group not in kinds.list_groups():
         # A custom resource may share its name with a built-in kind.

@@ -169,6 +169,24 @@ def test_a_worker_calls_at_its_interval_also_in_an_opened_cluster(lab, tmp_path)
 
 
 @pytest.mark.slow
+def test_an_opened_cluster_repeats_only_the_unfinished_calls_at_a_start(lab, tmp_path):
+    lab.c.add_image("web", {"ports": [80]})
+    lab.run("web", port=80)
+    calls = [{"url": "http://web/", "retries": 10, "backoff": "1s"}]
+    lab.c.add_image("api", {"ports": [80], "calls": calls})
+    lab.run("early", image="api", port=80)
+    lab.c.kubectl("delete service web")
+    lab.c.run(35)
+    lab.run("late", image="api", port=80)
+    lab.c.save(tmp_path / "c.kubelab")
+    c = Cluster.open(tmp_path / "c.kubelab")
+    assert [c.curl("client", name).status for name in ("early", "late")] == [200, 0]
+    c.kubectl("expose pod web --port=80")
+    c.run(70)
+    assert c.curl("client", "late").status == 200
+
+
+@pytest.mark.slow
 def test_other_commands_make_their_calls_and_end(lab):
     c = start(lab.c, {"ports": [80], "commands": {"manage.py migrate": [{"url": URL}]}})
     assert c.kubectl("exec deploy/api -- python /app/manage.py migrate") == ""

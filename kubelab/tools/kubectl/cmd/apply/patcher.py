@@ -11,6 +11,7 @@ Upstream: k8s.io/kubectl/pkg/cmd/apply.
 from __future__ import annotations
 
 import json
+import os
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from typing import Any
@@ -19,6 +20,7 @@ from kubelab.api import errors, kinds
 from kubelab.api.client.user import APPLY_COMMAND, COMMAND_HEADER
 from kubelab.api.errors import ApiError
 from kubelab.api.formats import manifests
+from kubelab.api.helpers.removed_versions import describe_successor
 from kubelab.api.kinds import Kind
 from kubelab.api.objects import Obj, freeze, get, name_of, namespace_of, thaw, with_, without
 from kubelab.api.patching import patch, strategic
@@ -37,18 +39,27 @@ Call = Callable[..., Any]
 
 
 def load_manifest(manifest: Any) -> list[Obj]:
-    """Load objects from a path, YAML text, a dict or a list of these.
+    """Load objects from a file, a folder, YAML text, a dict or a list of these.
 
     Raises ApiError (400) for an invalid manifest, and FileNotFoundError for a missing file.
     """
     if isinstance(manifest, (list, tuple)):
         return [obj for part in manifest for obj in load_manifest(part)]
+    if isinstance(manifest, str | os.PathLike) and os.path.isdir(manifest):
+        return [obj for path in manifests.list_folder(manifest) for obj in _load_file(path)]
     try:
         if isinstance(manifest, dict):
             return manifests.expand_list(manifest)
         return manifests.load(manifests.read_text_or_path(manifest))
     except manifests.ManifestError as error:
         raise errors.bad_request(str(error)) from None
+
+
+def _load_file(path: str) -> list[Obj]:
+    try:
+        return manifests.load(manifests.read_file(path))
+    except manifests.ManifestError as error:
+        raise errors.bad_request(f"error parsing {path}: {error}") from None
 
 
 def check_kind(call: Call, obj: Obj, objects: list[Obj]) -> None:
@@ -82,6 +93,8 @@ def kind_for(call: Call, obj: Obj, tries: int = 1) -> Kind:
     if row is None:
         near = kinds.suggest_resource(kind)
         hint = f"; did you mean {near}?" if near else ""
+        if successor := describe_successor(api_version, kind):
+            hint = f". {successor}"
         text = f'no matches for kind "{kind}" in version "{api_version}"{hint}'
         raise errors.new_status_error(404, text, "NotFound", {"kind": kind})
     return row

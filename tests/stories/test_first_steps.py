@@ -1,0 +1,75 @@
+"""The first steps with an app of one's own work alike from Python, kubectl and the terminal."""
+
+import pytest
+
+from kubelab import ApiError, KubectlError, views
+from kubelab.addons.ingress import nginx
+from tests.support.boots import fork_settled
+
+SETTINGS = "{apiVersion: v1, kind: ConfigMap, metadata: {name: %s}}"
+OLD_INGRESS = "apiVersion: extensions/v1beta1\nkind: Ingress\nmetadata: {name: site}\n"
+
+
+@pytest.fixture
+def folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "k8s" / "old").mkdir(parents=True)
+    for name in ("b.yml", "a.yaml", "c.txt", "old/d.yaml"):
+        (tmp_path / "k8s" / name).write_text(SETTINGS % name.removeprefix("old/")[0])
+    return tmp_path / "k8s"
+
+
+def test_a_folder_is_read_alike_or_the_terminal_says_what_to_pass(folder):
+    expected = fork_settled(nodes=2).kubectl("apply -f k8s")
+    names = [one["metadata"]["name"] for one in fork_settled(nodes=2).apply("k8s")]
+    assert [f"configmap/{name} created" for name in names] == expected.splitlines()
+    c = fork_settled(nodes=2)
+    assert 'Pass `files="."` to `c.terminal`' in c.terminal("kubectl apply -f k8s")
+    assert c.terminal("kubectl apply -f k8s", files=".") == expected
+
+
+def test_a_folders_faulty_file_is_named(folder):
+    c = fork_settled(nodes=2)
+    (folder / "b.yml").write_text("a: [")
+    with pytest.raises(ApiError, match=r"b\.yml"):
+        c.apply(folder)
+    (folder / "old" / "d.yaml").unlink()
+    with pytest.raises(FileNotFoundError, match=r"no file that ends in \.yaml"):
+        c.apply(folder / "old")
+
+
+def test_a_removed_version_names_its_successor(folder):
+    c, successor = fork_settled(nodes=2), "needs apiVersion: networking.k8s.io/v1."
+    (folder / "site.yaml").write_text(OLD_INGRESS)
+    with pytest.raises(ApiError, match=successor):
+        c.apply("k8s")
+    with pytest.raises(KubectlError) as error:
+        c.kubectl("apply -f k8s")
+    assert successor in error.value.list_hints()[0]
+    c.terminal("kubectl apply -f k8s/site.yaml", files=".")
+    assert successor in str(views.architecture(c).end())
+
+
+@pytest.mark.slow
+def test_a_load_reaches_the_host_of_an_ingress(tmp_path):
+    c = fork_settled(nodes=2)
+    c.kubectl("create deployment web --image=nginx")
+    c.kubectl("expose deployment web --port=80")
+    c.kubectl("create ingress site --class=nginx --rule='shop.example.com/*=web:80'")
+    with pytest.raises(ValueError, match="no ingress controller or Gateway serves shop"):
+        c.load.start("http://shop.example.com/")
+    c.apply(nginx.MANIFEST)
+    c.run(40)
+    c.terminal("load http://shop.example.com/ 10\nskip 5s")
+    assert c.load.stats().requests > 20 and not c.load.stats().errors
+    c.save(tmp_path / "c.kubelab")
+    opened = type(c).open(tmp_path / "c.kubelab")
+    opened.run(5)
+    assert opened.load.stats().requests > 20 and not opened.load.stats().errors
+    opened.load.start("http://web/")
+    opened.run(5)
+    assert not opened.load.stats().errors
+    c.kubectl("scale deployment web --replicas=0")
+    c.run(10)
+    ending = views.architecture(c).end().chapters[-1]
+    assert "requests to shop.example.com" in f"{ending.title} {ending.why}"

@@ -19,6 +19,7 @@ from kubelab.explain.endings.connections import Prober
 from kubelab.explain.endings.drains import add_drain_facts, iter_drain_effects
 from kubelab.explain.endings.effects import list_effects
 from kubelab.explain.endings.node_groups import find_node_scaling
+from kubelab.explain.endings.own_edits import add_edits
 from kubelab.explain.endings.record import (
     KEPT,
     LOSSES,
@@ -181,6 +182,7 @@ class EndingBuilder:
         if miss := find_ending_miss(story, ending) or standing.find_link(story, ending):
             ending = ending._replace(miss=miss, mends=self._try_mends(story, miss, ending.concerns))
         ending = ending._replace(standing=standing.choose_standing(story, ending))
+        ending = add_edits(story, ending)
         return ending._replace(has_remedy=self._try_remedy(cluster, ending))
 
     def _probe(self, story: Comparison, new_faults: list[Problem], *, is_repair: bool) -> Clients:

@@ -12,7 +12,7 @@ from kubelab.explain import forks
 from kubelab.explain.checkup.blame.search import search
 from kubelab.explain.checkup.blame.suspects import Past, Suspects, Symptom, Verdict, build_symptom
 from kubelab.explain.endings.comparison import Comparison
-from kubelab.explain.endings.record import Effect, Ending, Fact
+from kubelab.explain.endings.record import Effect, Ending, Fact, Fate
 from kubelab.explain.readers.edits import Edit, Origin, list_edits, merge_edits
 from kubelab.explain.records.actions import get_action_log
 from kubelab.explain.wording.edits import describe_edits, describe_result
@@ -76,8 +76,10 @@ def _name_write(story: Comparison, fact: Fact, own: list[Edit]) -> Fact:
 
 def _find_suspects(story: Comparison, ending: Ending, own: list[Edit]) -> Suspects | None:
     cluster, is_request = story.cluster, ending.change.is_failed_request
-    # What new objects, a drain or a fault lead to is the story itself.
+    # What new objects, a clean-up, a drain or a fault lead to is the story itself.
     is_plain = all(one.before is None for one in own) or any(one.path == CORDON for one in own)
+    if not any(one.path for one in own):
+        is_plain |= len(own) > 1 or ending.change.fate is Fate.WAITING
     if story.is_fault or (is_plain if own else not (is_request or ending.has_breakage)):
         return None
     past, start = Past(cluster, MAX_REPLAYED_EVENTS), story.action.id if story.action else 0

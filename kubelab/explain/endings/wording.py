@@ -263,7 +263,9 @@ def _add_edits(ending: Ending, title: str, sentences: list[Sentence]) -> list[Se
     """Add what the user has changed. A typed value is less news than what a manifest has led to."""
     suspects, room = ending.suspects, min(MAX_LENGTH - len(title), MAX_REASON_LENGTH)
     if suspects is None:
+        # What pods have of a setting's new value is told elsewhere.
         applied = [one for one in ending.edits if one.path and one.is_applied]
+        applied = [one for one in applied if one.new is None or one.path[0] != "data"]
         facts = (one for it in (ending.change, *ending.effects) for one in it.facts)
         if not applied or any(one.name in NAMES_EDITS for one in facts):
             return sentences
@@ -278,11 +280,15 @@ def _add_edits(ending: Ending, title: str, sentences: list[Sentence]) -> list[Se
     is_told = are_told(edits, f"{title} {_fit_sentences(sentences, room)}")
     if text[1:-1] in title or (is_told and not edits[0].path):
         return sentences
-    is_typed = edits == ending.edits[:1] and edits[0].origin is Origin.COMMAND and edits[0].path
-    if is_told or is_typed or is_linked(ending.miss, edits):
+    if is_told or is_linked(ending.miss, edits):
         return [*sentences, (Need.DETAIL, text)]
     if edits[1:] and verdict is Verdict.UNTESTED:
         return [*sentences, (Need.SETTING, text)]
+    if all(one.origin is Origin.COMMAND for one in edits):
+        is_fresh = edits == ending.edits and any(one.path for one in edits)
+        if is_fresh and edits[0].path == ("spec", "replicas"):
+            return sentences
+        return [*sentences, (Need.DETAIL if is_fresh else Need.CAUSE, text)]
     # It comes right after the leading cause.
     lead = min(sentences, key=lambda one: one[0], default=None)
     if lead is None or lead[0] > Need.CAUSE:

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from functools import cached_property
 from typing import NamedTuple
 
-from kubelab.api.clusterlike import SnapshotLike
+from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.helpers.finalizers import list_custom_finalizers
 from kubelab.api.helpers.podstatus import is_true
 from kubelab.api.helpers.status_conditions import get_condition
@@ -125,8 +125,12 @@ def is_unobserved(obj: Obj) -> bool:
 class Stored:
     """The objects at one moment, indexed on demand."""
 
-    def __init__(self, moment: SnapshotLike, now_ns: int) -> None:
+    def __init__(
+        self, moment: SnapshotLike, now_ns: int, cluster: ClusterLike | None = None
+    ) -> None:
         self.moment, self.now_ns = moment, now_ns
+        # The cluster whose trace has the requests that wrote the objects.
+        self.cluster = cluster
         self._lists: dict[str, list[Obj]] = {}
 
     def list_kind(self, kind: str) -> list[Obj]:

@@ -363,7 +363,7 @@ class Problems:
         self.cluster = cluster
         self.event = size if event is None else event
         now_ns = cluster.trace[self.event - 1].ns if 0 < self.event < size else cluster.world.now
-        self.stored = Stored(store or cluster.at(event=self.event), now_ns)
+        self.stored = Stored(store or cluster.at(event=self.event), now_ns, cluster)
         self.has_api = "apiserver-1" in cluster.world.components
         self._problems: dict[Subject, Problem | None] = {}
         self._no_fits: dict[object, str] = {}

@@ -129,16 +129,21 @@ def _describe_values(edit: Edit) -> str:
 
 def describe_edit(edit: Edit, *, has_object: bool = True) -> str:
     """Return a predicate such as `removed the variable STORE=store from Deployment api`."""
-    place = name_place(edit) if has_object else _name_container(edit)
+    return _describe_in(edit, name_place(edit) if has_object else _name_container(edit))
+
+
+def _describe_in(edit: Edit, place: str) -> str:
     if not edit.path:
         verb = "created" if edit.old is None else "deleted" if edit.new is None else "recreated"
-        return f"{verb} {name_place(edit)}"
+        return f"{verb} {place or name_place(edit)}"
     if edit.new is None or edit.origin is Origin.DEFAULT:
         text = f"removed {_name_with_value(edit, edit.shown[0])}" + _follow(" from ", place)
         if edit.new is None:
             return text
         return f"{text} (now the default{_follow(', ', format_value(edit.shown[1]))})"
-    if edit.old is None:
+    if edit.old is None and " of " in name_field(edit) and (new := format_value(edit.shown[1])):
+        text = f"set {name_field(edit)}{_follow(' in ', place)} to {new}"
+    elif edit.old is None:
         text = f"added {_name_with_value(edit, edit.shown[1])}" + _follow(" to ", place)
     else:
         text = f"changed {name_field(edit)}{_follow(' of ', place)}{_describe_values(edit)}"
@@ -162,6 +167,9 @@ def name_author(edits: Sequence[Edit]) -> str:
 
 def describe_edits(edits: Sequence[Edit], most: int = MAX_NAMED) -> str:
     """Return a clause that names the first edits, and counts the others."""
+    if len({_describe_in(one, "it") for one in edits}) == 1:
+        places = join_names(dict.fromkeys(map(name_place, edits)), MAX_NAMED)
+        return f"{name_author(edits)} {_describe_in(edits[0], places)}"
     named, rest = edits[:most], len(edits[most:])
     place = name_place(named[0])
     parts = [describe_edit(one, has_object=name_place(one) != place) for one in named[1:]]

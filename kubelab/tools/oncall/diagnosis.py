@@ -34,6 +34,7 @@ from kubelab.tools.oncall import (
 )
 from kubelab.tools.oncall.answer import CERTAIN, LIKELY, NO_ANSWER, UNKNOWN, Answer
 from kubelab.tools.oncall.case import Case, format_about
+from kubelab.tools.oncall.culprits import add_culprit
 from kubelab.tools.oncall.evidence import read_component
 
 POD = "Pod"
@@ -135,6 +136,7 @@ def diagnose(cluster: ClusterLike, what: str, namespace: str = "") -> Answer:
         kind, obj = find_object(cluster, what, namespace)
         with internal_errors.watch() as errors:
             answer = _add_faults(case, case.follow(obj)[0])
+        answer = add_culprit(case, obj, answer)
         errors += internal_errors.list_recent(cluster.world.internal_errors, cluster.world.now)
         answer = _add_internal_errors(answer, errors)
         answer = answer._replace(notes=(*answer.notes, *_explain_last_write(cluster, obj)))

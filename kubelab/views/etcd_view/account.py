@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 from itertools import islice
 
-from kubelab.explain.captions import Caption
+from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.chapters.chapter import CHAPTER, STEP, WAIT, Chapter
 from kubelab.explain.cut import Cut
 from kubelab.explain.endings.wording import describe_etcd
@@ -19,6 +19,7 @@ from kubelab.explain.records.actions import MAX_COMMAND_EVENTS, REQUEST_VERBS
 from kubelab.explain.records.last_request import is_futile
 from kubelab.explain.records.outages import Outages
 from kubelab.explain.records.passages import Passage
+from kubelab.explain.sentences import MAX_TITLE_LENGTH
 from kubelab.explain.story import get_story
 from kubelab.sim.interface.plurals import format_count, join_names
 from kubelab.sim.kernel import SECOND, Event
@@ -206,13 +207,15 @@ def _sum_up(story: StoryKeys, own: list[Entry], entries: list[Entry], cursor: Cu
         return Account(_describe_members(story))
     if prefix != REGISTRY:
         return Account(f"etcd has {_name_changes(changes, 'key', str)}", events=events)
-    title, why = _describe_last_write(story, own) or (_describe_writers(story, changes), "")
+    last_write = _describe_last_write(story, own)
+    title, why = last_write or _describe_writers(story, changes)
     ending = cursor.chapter.ending if cursor.chapter else None
     # What is unfinished or has gone wrong matters more than the heartbeats.
     is_idle = ending is not None and not ending.has_problems
     beats = _describe_heartbeats(story, get_time_ns(cluster.trace, cursor)) if is_idle else ""
-    is_plain_write = is_idle and bool(why) and story.is_by_user(own[-1])
-    return Account(title, beats or why, events, tells_ending=is_plain_write)
+    is_plain_write = is_idle and last_write is not None and story.is_by_user(own[-1])
+    why = beats or why if last_write else why or beats
+    return Account(title, why, events, tells_ending=is_plain_write)
 
 
 def _list_changes(story: StoryKeys, entries: list[Entry]) -> dict[str, str]:
@@ -281,26 +284,32 @@ def _describe_last_write(story: StoryKeys, own: list[Entry]) -> tuple[str, str] 
     last, name = writes[-1], partial(name_key, story.journal)
     action = _name_changes(dict(zip(last.keys, last.changes, strict=True)), "key", name)
     why = f"This is etcd revision {last.revision}, the last of {len(writes)} writes."
+    if edits := own_writes.describe_own_edits(story, last.revision):
+        return edits.title, join_sentences(edits.why, why)
     return f"{'You' if story.is_by_user(last) else 'etcd'} {action}", why
 
 
-def _describe_writers(story: StoryKeys, changes: dict[str, str]) -> str:
-    """Count what the user has written, and what the components have."""
+def _describe_writers(story: StoryKeys, changes: dict[str, str]) -> tuple[str, str]:
+    """Name or count what the user has written, and count what the components have."""
     own = {
         key: changes.pop(key)
         for key in [*changes]
         if key in story.own and not key.startswith(ALLOCATION_KEYS)
     }
     if not own:
-        return f"The components {_count_changes(changes, 'object')}"
+        return f"The components {_count_changes(changes, 'object')}", ""
     noun = "object" if all(map(story.journal.find_kind, own)) else "key"
-    action = _name_changes(own, noun, partial(name_key, story.journal))
+    title, why = f"You {_name_changes(own, noun, partial(name_key, story.journal))}", ""
+    if noun == "object" and set(own.values()) == {"update"} and is_default_scope(story.options):
+        title, why, _ = own_writes.describe_own_edits(story) or Caption(title)
     if not changes:
-        return f"You {action}"
+        return title, why
     kinds = sorted(set(changes.values()))
     verb = VERBS[kinds[0]] if len(kinds) == 1 else "wrote"
     others = f"{len(changes)} more" if len(own) > 1 else format_count(len(changes), "object")
-    return f"You {action}, and the components {verb} {others}"
+    if len(joined := f"{title}, and the components {verb} {others}") <= MAX_TITLE_LENGTH:
+        return joined, why
+    return title, why or f"The components {verb} {format_count(len(changes), 'object')}."
 
 
 def _describe_heartbeats(story: StoryKeys, now_ns: int) -> str:

@@ -1,16 +1,18 @@
-"""Lead with a write of the user's that has changed nothing, was refused, or has been undone."""
+"""Lead with a write of the user's that has changed some fields or none, or has not lasted."""
 
 from __future__ import annotations
 
-from kubelab.explain.captions import join_sentences
+from kubelab.explain.captions import Caption, join_sentences
 from kubelab.explain.chapters.chapter import Chapter
 from kubelab.explain.endings.kept_fields import describe_kept_fields
 from kubelab.explain.endings.record import Fate
 from kubelab.explain.endings.undoings import Reply, describe_undoing
 from kubelab.explain.past import read_key_at
+from kubelab.explain.readers.edits import list_edits, merge_edits
 from kubelab.explain.records.last_request import is_unchanged
 from kubelab.explain.records.passages import Passage
-from kubelab.explain.sentences import to_lower, to_upper
+from kubelab.explain.sentences import MAX_TITLE_LENGTH, to_lower, to_upper
+from kubelab.explain.wording.edits import describe_edits, describe_origin
 from kubelab.views.api_server_view.responses import explain_unchanged
 from kubelab.views.core.frames.account import Account
 from kubelab.views.etcd_view.story_keys import StoryKeys
@@ -84,3 +86,20 @@ def explain_kept_fields(story: StoryKeys) -> Account | None:
     writes = (one for one in story.writes.get(key, ()) if one.revision == apply.request.revision)
     events = tuple(one.event for one in writes if one.event > apply.request.events[0])
     return Account(caption.title, caption.why, events, tells_ending=not events)
+
+
+def describe_own_edits(story: StoryKeys, revision: int = 0) -> Caption | None:
+    """Name the fields that the user has changed in a story, or in its write of one revision."""
+    cluster = story.cluster
+    edits = list_edits(cluster, story.start, story.event)
+    if revision:
+        edits = [
+            one for one in edits if cluster.trace[one.event - 1].detail["revision"] == revision
+        ]
+    edits = merge_edits(edits)
+    if not edits or not all(one.path for one in edits):
+        return None
+    title = describe_edits(edits)
+    if len(title) > MAX_TITLE_LENGTH:
+        title = describe_edits(edits, most=1)
+    return Caption(title, describe_origin(edits))

@@ -164,8 +164,8 @@ def _summarize_update(changes: list[Change], *, shows_data: bool) -> str:
         added = {f"{'' if one.old else ADDED}{name}": one.new for name, one in data.items()}
         if words := _write_out(added):
             return words
-    if data and not any(one.new for one in data.values()):
-        return ", ".join(f"{REMOVED}{name}" for name in data)
+    if removed := [name for name, one in data.items() if not one.new]:
+        return ", ".join(f"{REMOVED}{name}" for name in removed)
     lines = "\n".join(f"{one.path}={' '.join(one.new.split())}" for one in changes)
     for pattern, template in UPDATE_WORDS.items():
         if match := re.search(f"^{pattern}", lines, re.M):

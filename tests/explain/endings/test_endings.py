@@ -293,7 +293,7 @@ def test_an_ending_tells_namesakes_apart():
     c.settle()
     c.kubectl("label deployments -A -l app=web tier=front")
     view = step_until(views.architecture(c, by="chapter"))
-    assert_tells(view, "Your change to Deployment web and Deployment team/web")
+    assert_tells(view, "tier=front to Deployment web and Deployment team/web")
 
 
 def test_a_rewind_reopens_a_story_that_was_closed_early():

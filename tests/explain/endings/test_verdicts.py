@@ -362,7 +362,7 @@ def test_a_verdict_is_kept_when_an_earlier_change_finishes_after_it(c, change, h
 @pytest.mark.parametrize(
     ("repair", "result"),
     [
-        ("add_node cpu=8", "web now runs the new template"),
+        ("add_node cpu=8", "web now runs 1 pod with the cpu request of 6"),
         ("kubectl rollout undo deploy web", "web is back to 1 pod"),
     ],
 )

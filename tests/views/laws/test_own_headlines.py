@@ -22,7 +22,11 @@ CLAIMS = {
     "gone": (rf"(?<!until )\b{NAME} is (?:deleted|gone)", f"(?:You|has) deleted {NAME}"),
     "marked": (f"{NAME} is (?:not removed|still in etcd|marked|Terminating)", f"{NAME} stays Term"),
     "stored": (f"(?:You|has) created {NAME}", f"leaves {NAME} as it was"),
-    "changed": (f"You updated {NAME}", f"Your change to {NAME} is stored"),
+    "changed": (
+        f"You updated {NAME}",
+        f"Your change to {NAME} is stored",
+        rf"(?:You|Your apply) (?:changed|added|removed) [^,]*? (?:of|to|from) {NAME}",
+    ),
 }
 KINDS = {"pod": "Pod", "claim": "PersistentVolumeClaim", "Claim": "PersistentVolumeClaim"}
 

@@ -103,8 +103,7 @@ def read_port(port: Port, *, by_protocol: bool) -> End:
     if not by_protocol:
         return End(holder, path, number)
     phrase, beside = f"{number}/{protocol}", {str(path[-1]): number}
-    end = End(holder, (*path[:-1], "protocol"), protocol, phrase, beside)
-    return end._replace(is_default=protocol == "TCP" and end.obj is not None)
+    return End(holder, (*path[:-1], "protocol"), protocol, phrase, beside)
 
 
 def compare_ports(link: Link, wanted: Port, offered: Sequence[Port]) -> Miss | None:

@@ -21,6 +21,7 @@ from kubelab.api.helpers.links.table import (
 from kubelab.api.objects import Obj, controller_of, get, key_of, labels_of, name_of, namespace_of
 from kubelab.explain.health.inference import Stored, is_active
 from kubelab.explain.past import find_object
+from kubelab.explain.records.origins import is_default
 
 
 def list_kind(stored: Stored, kind: str) -> list[Obj]:
@@ -119,3 +120,14 @@ def find_name_miss(stored: Stored, reference: Reference) -> Miss | None:
 def _shares_pods(stored: Stored, app: Obj, service: Obj) -> bool:
     selected = stored.list_pods(service) if get(service, "spec", "selector") else []
     return any(pod in selected for pod in stored.list_pods(app))
+
+
+def mark_default(stored: Stored, miss: Miss | None) -> Miss | None:
+    """Mark each end of a link whose value the API server has filled in."""
+    if miss is None or (cluster := stored.cluster) is None:
+        return miss
+    wanted, found = (
+        end._replace(is_default=end.obj is not None and is_default(cluster, end.obj, end.path))
+        for end in (miss.wanted, miss.found)
+    )
+    return miss._replace(wanted=wanted, found=found)

@@ -13,7 +13,7 @@ from kubelab.api.objects import Obj, get, namespace_of
 from kubelab.explain.health.doubts import list_declared_ports
 from kubelab.explain.health.inference import Stored
 from kubelab.explain.health.links.intent import weigh_label
-from kubelab.explain.health.links.objects import list_in, read_pod_labels
+from kubelab.explain.health.links.objects import list_in, mark_default, read_pod_labels
 from kubelab.explain.past import find_object
 from kubelab.network.dns.resolver import PORT as DNS_PORT
 from kubelab.network.policy import get_pod_info, parse_policy, parse_port
@@ -46,7 +46,7 @@ def find_policy_miss(stored: Stored, gate: Obj) -> Miss | None:
             for peers in _iter_peer_differences(stored, policy, (*rule, side), peer):
                 if len(differences := [*own, *ports, *peers]) == 1:
                     misses += differences
-    return choose_nearest(misses)
+    return mark_default(stored, choose_nearest(misses))
 
 
 def _compare_labels(

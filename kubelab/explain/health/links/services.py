@@ -20,6 +20,7 @@ from kubelab.explain.health.links.objects import (
     iter_references,
     list_distinct_pods,
     list_in,
+    mark_default,
     read_pod_labels,
 )
 from kubelab.explain.health.problems import Problem, Problems
@@ -188,8 +189,8 @@ def _compare_target(
         miss = values.compare_ports(Link.LISTENER, Port(service, path, target, protocol), listeners)
         if miss and miss.wanted.value == get(service, *row, "port"):
             beside = {"port": target}
-            return miss._replace(wanted=miss.wanted._replace(is_default=True, beside=beside))
-        return miss
+            miss = miss._replace(wanted=miss.wanted._replace(beside=beside))
+        return mark_default(stored, miss)
     author = find_author(stored, pod)
     pattern, start = f"{CONTAINERS}.*.ports.*", get_pod_path(author, "spec")
     if miss := values.compare_port_name(read_end(service, path), author, pattern, start):
@@ -203,8 +204,9 @@ def _compare_target(
     if declared.protocol != protocol:
         wanted = Port(service, path, number, protocol)
         miss = values.compare_ports(Link.SERVICE_PORT, wanted, [declared])
-        return miss and miss._replace(wanted=miss.wanted._replace(beside={"targetPort": target}))
-    return values.compare_ports(Link.LISTENER, declared, listeners)
+        miss = miss and miss._replace(wanted=miss.wanted._replace(beside={"targetPort": target}))
+        return mark_default(stored, miss)
+    return mark_default(stored, values.compare_ports(Link.LISTENER, declared, listeners))
 
 
 def find_listener_miss(stored: Stored, problem: Problem, service: Obj | None = None) -> Miss | None:
@@ -234,7 +236,7 @@ def list_service_ports(service: Obj) -> list[Port]:
 def _find_port_miss(stored: Stored, service: Obj, port: Port) -> Miss | None:
     miss = values.compare_ports(Link.SERVICE_PORT, port, list_service_ports(service))
     if miss is None or isinstance(miss.wanted.value, str):
-        return miss
+        return mark_default(stored, miss)
     # A request alone is no reason to renumber a Service, but a route that agrees with it is.
     for reference in iter_references(stored, "Service"):
         backend = read_backend_port(reference.end)

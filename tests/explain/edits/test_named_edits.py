@@ -1,0 +1,59 @@
+"""Endings, etcd's view and the card name what the user has changed."""
+
+import pytest
+
+from kubelab import views
+from tests.explain.edits.test_blame import HARMFUL, HARMLESS, apply_edits, start
+from tests.explain.edits.test_edit_record import build_settings
+
+pytestmark = pytest.mark.slow
+
+
+def read(view):
+    sentence = view.state()["head"]["sentence"]
+    return f"{sentence['what']} {sentence['why']}"
+
+
+def draw(view, tmp_path):
+    return views.save_frame(view, tmp_path / "picture.svg", caption=False).read_text("utf-8")
+
+
+def test_an_ending_counts_the_changes_and_its_button_finds_the_harmful_one(tmp_path):
+    c = start()
+    apply_edits(c, HARMFUL["command"], *HARMLESS[:2], seconds=0)
+    view = views.architecture(c).end()
+    assert "because your" not in read(view)
+    assert "Deployment web, before" in draw(view, tmp_path) and "COLOR:" in draw(view, tmp_path)
+    size = len(c.trace)
+    view = view.use("find-change")
+    assert "This is because your apply added command: [sh, -c, exit 1]" in read(view)
+    assert "(not set)" in draw(view, tmp_path) and "COLOR:" not in draw(view, tmp_path)
+    assert len(c.trace) == size
+
+
+def test_a_task_names_no_change(tmp_path):
+    c = start()
+    c.history.hides_causes = True
+    apply_edits(c, HARMFUL["image"], seconds=0)
+    view = views.architecture(c).end()
+    assert "Your apply" not in read(view) + str(c.diagnose("deployment/web"))
+    assert "before" not in draw(view, tmp_path)
+
+
+def test_the_etcd_view_says_what_an_apply_has_removed_and_why():
+    c = start()
+    c.run(1)
+    c.apply(build_settings("ConfigMap", speed="high"))
+    text = read(views.etcd(c).end())
+    assert text.startswith("Your apply removed the key mode=fast from ConfigMap settings")
+    assert "The previous manifest had it, and the new one does not." in text
+
+
+@pytest.mark.parametrize("target", ["", ", targetPort: 8111"])
+def test_only_a_value_that_the_user_left_out_is_called_the_default(target):
+    c = start()
+    spec = f"{{selector: {{app: web}}, ports: [{{port: 8111{target}}}]}}"
+    c.apply(f"{{apiVersion: v1, kind: Service, metadata: {{name: web}}, spec: {spec}}}")
+    c.run(5)
+    text = str(c.diagnose("service/web"))
+    assert "targetPort 8111" in text and ("(the default)" in text) == (not target)

@@ -153,8 +153,8 @@ def _build(
     problems: Problems, load: Load, now: Period, best: Period | None, delay: Delay | None
 ) -> Concern:
     service, target = find_target(problems.stored.moment, load.spec)
-    text = f"requests to {target} take {_format_latency(now.median)}"
-    text += f" instead of {_format_latency(best.median)}" if best else ""
+    text = f"requests to {target} take {format_latency(now.median)}"
+    text += f" instead of {format_latency(best.median)}" if best else ""
     edges = {edge for second in now.seconds for edge, _ in second.edges}
     subject, reason, cause = service or Subject("", target), "slow", ""
     about = [subject]
@@ -174,7 +174,7 @@ def _build(
     return concern._replace(about=concern.about.union(_iter_routes(problems, concern.about)))
 
 
-def _format_latency(seconds: float) -> str:
+def format_latency(seconds: float) -> str:
     return f"{seconds:.1f} s" if seconds >= 1 else f"{max(seconds * 1000, 1):.0f} ms"
 
 

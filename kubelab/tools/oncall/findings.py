@@ -2,9 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj
 from kubelab.explain.checkup.findings import run_checkup
+from kubelab.explain.checkup.graph.builder import build_graph
+from kubelab.explain.checkup.graph.record import AppGraph
+from kubelab.explain.checkup.graph.text import format_graph
 from kubelab.explain.checkup.record import Concern, Harm, find_app
 from kubelab.explain.health.inference import get_subject
 from kubelab.explain.health.links.walk import can_tell
@@ -12,6 +17,7 @@ from kubelab.explain.health.links.wording import is_told
 from kubelab.explain.health.problems import Problems, RootCause
 from kubelab.explain.past import split_name
 from kubelab.explain.sentences import to_upper
+from kubelab.sim.interface.escaping import escape_controls
 from kubelab.sim.interface.plurals import format_count
 from kubelab.sim.records.reasons import Subject
 from kubelab.tools.oncall import coverage
@@ -35,7 +41,7 @@ def add_findings(problems: Problems, concerns: list[Concern], obj: Obj, answer: 
             if (is_own or is_shared) and not concern.is_quiet:
                 own.append(concern.text)
             elif is_own or not concern.is_quiet:
-                others.append(f"Also, {concern.text}.")
+                others.append(_add_also(concern.text))
     if not (own or others):
         return answer
     says = answer.says.removesuffix(ALL_CLEAR)
@@ -65,8 +71,35 @@ def _list_root_causes(answer: Answer) -> list[RootCause | None]:
     return [answer.root_cause, *(one for part in answer.parts for one in _list_root_causes(part))]
 
 
+class Overview(Answer):
+    """The answer about a whole cluster, which comes with the graph of its apps."""
+
+    graph = AppGraph()
+    tones: Mapping[str, str] = {}
+
+    def text(self) -> str:
+        calls = escape_controls(format_graph(self.graph))
+        return "\n\n".join(filter(None, [super().text(), calls]))
+
+    def _repr_html_(self) -> str:
+        from kubelab.views.app_view.page import render_html
+
+        doubts = self.graph.doubts
+        findings = tuple(dict.fromkeys((*self.reasons, *doubts)))
+        notes = [one for one in self.notes if one not in map(_add_also, doubts)]
+        return render_html(self.graph, self.tones, findings, self.says, notes)
+
+
+def _add_also(clause: str) -> str:
+    return f"Also, {clause}."
+
+
 def list_findings(cluster: ClusterLike, namespace: str = "") -> Answer:
     """Return everything that is wrong with a cluster, or with the objects of one namespace."""
+    # Imported here, so that the diagnosis of one object loads no drawings.
+    from kubelab.views.app_view.drawing import read_tones
+    from kubelab.views.core.drawing.workload_colors import get_workload_colors
+
     facts = coverage.get_import_facts(cluster)
     if reason := coverage.explain_why_missing(facts, "Pod", namespace):
         return coverage.build_no_answer("cluster", reason)
@@ -76,33 +109,39 @@ def list_findings(cluster: ClusterLike, namespace: str = "") -> Answer:
         if namespace and facts is None:
             cluster.moment().get("Namespace", namespace)
         problems = Problems(cluster)
-        everything = run_checkup(problems)
-    concerns = [
-        one
-        for one in everything
-        # A node or a component affects every namespace.
-        if not namespace or one.harm is Harm.FAULT or _is_in(one, namespace)
-    ]
+        concerns = [
+            one
+            for one in run_checkup(problems)
+            # A node or a component affects every namespace.
+            if not namespace or one.harm is Harm.FAULT or _is_in(one, namespace)
+        ]
+        graph = build_graph(problems, concerns, namespace=namespace).trim()
+        tones = read_tones(get_workload_colors(cluster), graph)
     wrong = [one for one in concerns if not one.is_quiet]
     place = f"namespace {namespace}" if namespace else "the cluster"
     says = f"{to_upper(place)} has {format_count(len(wrong), 'problem')}:"
-    notes = [f"This may be intended: {_describe(one)}." for one in concerns if one.is_quiet]
+    notes = list(map(_add_also, graph.doubts if wrong else ()))
+    notes += [f"This may be intended: {_describe(one)}." for one in concerns if one.is_quiet]
     if facts is not None:
         notes.append("Only the stored objects were checked.")
     elif not can_tell(problems):
         notes.append("In a task, only the statuses and the faults that they show are listed.")
-    notes.append("No request was sent. To test an object and get its fixes, name it.")
+    notes.append("To test an object and get its fixes, name it.")
     causes = [one.problem for one in wrong if one.problem]
     is_inferred = facts is not None or any(one.root.is_inferred for one in causes)
-    return Answer(
+    # A policy may be meant to cut a workload off, so a failed test alone is no problem.
+    all_clear = f"No problems found in {place}.{' However:' * bool(graph.doubts)}"
+    answer = Overview(
         f"namespace/{namespace}" if namespace else "cluster",
         "Degraded" if wrong else "Healthy",
-        says if wrong else f"No problems found in {place}.",
-        tuple(map(_describe, wrong)),
+        says if wrong else all_clear,
+        tuple(map(_describe, wrong)) or graph.doubts,
         sure=LIKELY if is_inferred or not wrong else CERTAIN,
         notes=tuple(notes),
         root_cause=causes[0].root_cause if causes else None,
     )
+    answer.graph, answer.tones = graph, tones
+    return answer
 
 
 def _describe(concern: Concern) -> str:

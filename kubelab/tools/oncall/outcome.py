@@ -27,7 +27,7 @@ from kubelab.sim.running import time_skip
 from kubelab.tools.kubectl.errors import KubectlError
 from kubelab.tools.oncall import coverage, unknowns
 from kubelab.tools.oncall.answer import NO_ANSWER, Answer, format_count, format_duration
-from kubelab.tools.oncall.regressions import EndState, ScaleDown
+from kubelab.tools.oncall.regressions import EndState, ScaleDown, has_running_load
 from kubelab.tools.oncall.replacements import PendingPods as PendingPods
 from kubelab.tools.oncall.replacements import (
     ReplacementAnalyzer,
@@ -180,6 +180,8 @@ class Outcome(NamedTuple):
     def _iter_all_clear_lines(self) -> Iterable[str]:
         is_imported = coverage.get_import_facts(self.cluster) is not None
         untested = f"{'Readiness and requests' if is_imported else 'Requests'} were not tested."
+        if has_running_load(self.cluster):
+            untested = "The requests of the running load fare alike."
         if self.faults:
             yield f"No pod is rescheduled or stops working. {untested}"
         else:

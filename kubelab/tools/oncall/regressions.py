@@ -14,6 +14,7 @@ from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.errors import ApiError
 from kubelab.api.objects import Obj, controller_of, get, key_of, name_of, namespace_of, uid_of
 from kubelab.explain.checkup.findings import run_checkup, subtract
+from kubelab.explain.checkup.graph.loads import compare_loads, get_loads
 from kubelab.explain.checkup.record import Concern, Harm
 from kubelab.explain.health import inference, summary
 from kubelab.explain.health.faults import COMPONENT
@@ -76,6 +77,8 @@ class EndState:
         findings = self._shortfalls, self._faults, self._deleted, self._scaled_down
         if any(findings) or self._refusal or self._concerns:
             return False
+        if has_running_load(self._original) or has_running_load(self._fork):
+            return False
         # Only an unchanged fork tells whether an earlier finding would have ended anyway.
         return all(one.is_quiet for one in run_checkup(Problems(self._original)))
 
@@ -84,12 +87,13 @@ class EndState:
     @cached_property
     def _concerns(self) -> list[Concern]:
         concerns = self._case.concerns if can_tell(self._problems) else []
-        return [one for one in concerns if not one.is_quiet and _is_lasting(one)]
+        return [one for one in concerns if _is_news(one) and _is_lasting(one)]
 
     def list_findings(self, baseline: EndState) -> tuple[str, ...]:
         """Describe the new findings, unless a fault or the diagnosis of a workload tells them."""
         new = subtract(self._concerns, baseline._case.concerns)
-        return tuple(one.text for one in new if one.harm is not Harm.FAULT and not _is_shown(one))
+        texts = [one.text for one in new if one.harm is not Harm.FAULT and not _is_shown(one)]
+        return (*texts, *compare_loads(baseline._problems, self._problems, new))
 
     def list_mended(self, baseline: EndState) -> tuple[str, ...]:
         """Describe the findings that only the baseline has."""
@@ -285,6 +289,15 @@ class EndState:
         order = {kind: place for place, kind in enumerate(MAIN_KINDS)}
         reported = sorted(filter(is_reported, objects), key=lambda obj: order.get(obj["kind"], 99))
         return tuple(map(format_about, reported))
+
+
+def has_running_load(cluster: ClusterLike) -> bool:
+    return any(one.is_running for one in get_loads(Problems(cluster)).values())
+
+
+def _is_news(concern: Concern) -> bool:
+    # Deleted data is quiet only because nothing can bring it back.
+    return not concern.is_quiet or concern.harm is Harm.LOST_DATA
 
 
 def _is_lasting(concern: Concern) -> bool:

@@ -4,8 +4,9 @@ Both sides show the same simulated time. If one cluster has not reached that tim
 of it is run forward, so that looking never changes either cluster.
 
 The view compares the status, spec and labels of workloads, Services and nodes, and the status,
-restart count, spec and labels of pods. Its sentences begin with the findings of the checkup that
-only one side has.
+restart count, spec and labels of pods. Its sentences begin with what users notice: failed
+requests, latency, lost data, and the other findings of the checkup that only one side has. While a
+load is running, pictures of the apps take the place of the rows.
 """
 
 from __future__ import annotations
@@ -20,6 +21,9 @@ from kubelab.api.helpers.podspecs import TOKEN_VOLUME_PREFIX
 from kubelab.api.helpers.status_conditions import get_condition
 from kubelab.api.objects import Obj
 from kubelab.explain.checkup.findings import run_checkup, subtract
+from kubelab.explain.checkup.graph import loads
+from kubelab.explain.checkup.graph.builder import build_graph
+from kubelab.explain.checkup.record import Harm
 from kubelab.explain.health.links.walk import can_tell
 from kubelab.explain.health.problems import Problems
 from kubelab.explain.readers.transitions import PRESSURES
@@ -28,6 +32,7 @@ from kubelab.explain.sentences import join_sentences, split_title
 from kubelab.explain.wording.titles import MAX_REASON_LENGTH
 from kubelab.sim.interface.plurals import get_natural_sort_key
 from kubelab.sim.kernel import SECOND, Event
+from kubelab.views.app_view.drawing import read_tones
 from kubelab.views.architecture_view import steps
 from kubelab.views.architecture_view.facts import store
 from kubelab.views.architecture_view.facts.pod_rows import (
@@ -40,6 +45,7 @@ from kubelab.views.architecture_view.frame import Frame
 from kubelab.views.architecture_view.layout import Box
 from kubelab.views.architecture_view.picture.pieces import choose_wording
 from kubelab.views.architecture_view.picture.pods import draw_pod_list
+from kubelab.views.comparing.app_pictures import draw_apps
 from kubelab.views.core.arguments import Misuse, require_cluster
 from kubelab.views.core.cursor import Cursor
 from kubelab.views.core.drawing import diagram
@@ -80,6 +86,7 @@ GUTTER, HEADER, FOOTER, GAP = 28, 26, 18, 4
 PODS_HEIGHT, NODE_TITLE_WIDTH = 46, 128
 MAX_STACKED_HEIGHT = 680
 MAX_DESCRIBED = 3
+FELT_HARMS = (Harm.LOST_DATA, Harm.REQUESTS_FAIL, Harm.SLOW)
 # A comparison shows no step, so none of its pods is highlighted.
 NO_STEP: Frame = dict.fromkeys(("involved", "subjects", "selected_pods", "apps", "acts"), ())
 
@@ -156,7 +163,8 @@ def side_by_side(
 ) -> View:
     """Compare two futures of a cluster, and mark the nodes, pods and workloads that differ.
 
-    The sentences begin with the problems that only one side has, such as failing requests.
+    The sentences begin with failed requests, latency and the problems that only one side has.
+    While a load is running, each side is drawn as the picture of its apps.
     Both sides show the same simulated time. The buttons step through the history of the fork.
 
     Args:
@@ -295,23 +303,41 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         "clock": causes.format_elapsed(ns - cluster.trace[0].ns if cluster.trace else 0),
         "time": time,
         "rows": rows,
-        "findings": _list_findings(*(Problems(*moment) for moment in moments.values())),
+        **_compare_apps([Problems(*moment) for moment in moments.values()]),
     }
 
 
-def _list_findings(original: Problems, fork: Problems) -> list[tuple[int, str]]:
-    """Return the findings that only one side has, each with that side. The worst come first."""
-    if not (can_tell(original) and can_tell(fork)):
-        return []
-    before, after = run_checkup(original), run_checkup(fork)
+def _compare_apps(sides: list[Problems]) -> dict[str, object]:
+    """Return what only one side's users notice, and the graphs if a load is running."""
+    can_tell_causes = all(map(can_tell, sides))
+    before, after = (run_checkup(one) if can_tell_causes else [] for one in sides)
     own = [(1, one) for one in subtract(after, before)]
     own += [(0, one) for one in subtract(before, after)]
-    own.sort(key=lambda pair: pair[1].harm)
-    return [(side, one.text) for side, one in own if not one.is_quiet]
+    # Deleted data is quiet because it cannot be brought back, which is what a comparison is for.
+    own = [row for row in own if not row[1].is_quiet or row[1].harm is Harm.LOST_DATA]
+    own.sort(key=lambda row: row[1].harm)
+    findings = [("Only in", side, one.text) for side, one in own if one.harm in FELT_HARMS]
+    figures = loads.compare_loads(sides[0], sides[1], [one for _, one in own])
+    findings += [("In", 1, text) for text in figures]
+    findings += [("Only in", side, one.text) for side, one in own if one.harm not in FELT_HARMS]
+    graphs = []
+    if any(map(loads.get_loads, sides)):
+        graphs = [build_graph(*pair) for pair in zip(sides, (before, after), strict=True)]
+    graphs = graphs if any(one.has_load for one in graphs) else []
+    return {
+        "findings": findings,
+        "graphs": graphs,
+        "graph_tones": [
+            read_tones(get_workload_colors(side.cluster), graph)
+            for side, graph in zip(sides, graphs, strict=False)
+        ],
+    }
 
 
 def draw(data: dict[str, Any], width: float) -> Picture:
     """Draw as many rows as fit, giving priority to those that differ."""
+    if data["graphs"]:
+        return draw_apps(data["names"], data["graphs"], data["graph_tones"], width)
     picture, w = Picture(HEIGHT, width=width), (width - GUTTER) / 2
     is_narrow = width < STACK_BELOW
     for side, name in enumerate(data["names"]):
@@ -486,18 +512,22 @@ def describe_frame(data: dict[str, Any]) -> Words:
     differing = sorted((row for row in data["rows"] if row["differs"]), key=_get_row_sort_key)
     rows = [
         ("problem", *(text if at == side else "" for at in (0, 1)))
-        for side, text in data["findings"]
+        for _, side, text in data["findings"]
     ]
     rows += [
         (f"{row['kind']} {row['title']}", *map(_summarize_cell, row["cells"])) for row in differing
     ]
     if not rows:
         sentence = "The two futures have the same nodes, pods and workloads."
+        if data["graphs"]:
+            sentence += " Their requests fare alike."
         return Words(alt=sentence, sentence=sentence, actor="you")
     sentence = f"The two futures differ in {plural(len(differing), 'place')}."
     others = [_describe_difference(row["kind"], row["title"], *row["cells"]) for row in differing]
     if data["findings"]:
-        first, *rest = (f"Only in “{data['names'][at]}”, {text}" for at, text in data["findings"])
+        first, *rest = (
+            f"{where} “{data['names'][at]}”, {text}" for where, at, text in data["findings"]
+        )
         statement, _, details = first.partition(". ")
         title, cause = split_title(statement)
         others = [join_sentences([one]) for one in (cause, details, *rest) if one] + others

@@ -85,13 +85,16 @@ def list_links(shown: View, bench: Workbench) -> list[Control]:
             switch = replace(link(f"pane-{pane}", label, pane), style="link", at=("", x, 0))
             controls.append(replace(switch, type="note", style="strong") if pane == tab else switch)
     elif tab == MAP and (problems := list_problems(shown.cluster, shown.cursor)):
+        label = f"Needs attention: {len(problems)}"
+        controls.append(Control("problems", label, apply=lambda *_: bench.look_inside("app")))
+    elif tab == "app" and (problems := list_problems(shown.cluster, shown.cursor)):
         entries = []
         for index, one in enumerate(problems[:MAX_PROBLEMS]):
             # No view says more about a route than its entry does, so the map opens its details.
             target = MAP if one["kind"] in ROUTING_KINDS else "why"
             item = one["kind"], one["name"]
             entries.append(link(f"problem-{index}", one["text"], target, item))
-        controls.append(make_menu("problems", f"Needs attention: {len(problems)}", *entries))
+        controls.append(make_menu("problems", "Explain", *entries))
     return controls
 
 

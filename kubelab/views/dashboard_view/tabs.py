@@ -23,7 +23,7 @@ MAIN_TABS = {MAP: "Map", "scheduler": "Scheduler", "etcd": "etcd", "dns": "DNS",
 # These views are displayed under one of the main tabs.
 HOMES = {"raft": "etcd", "kubelet": "node"}
 # These views open from the object that they explain, and have a tab only while they are open.
-OTHER_TABS = ("traffic", "request", "owners", "controllers", "timeline", "why", "api_server")
+OTHER_TABS = ("traffic", "request", "owners", "controllers", "timeline", "why", "api_server", "app")
 TABS = (*MAIN_TABS, *HOMES, *OTHER_TABS)
 # These views turn to the subject of each new action.
 SUBJECT_TABS = ("scheduler", "etcd", "kubelet", "node")
@@ -94,6 +94,10 @@ def _create_view(cluster: ClusterLike, tab: str, cursor: Cursor) -> View:
     from kubelab.views.dashboard_view import answers
 
     kind, name = get_desk(cluster).selection or ("", "")
+    if tab == "app":
+        from kubelab.views.app_view.view import KIND
+
+        return View(cluster, KIND, {}, by=BY_CHAPTER)
     if tab == "why":
         view = answers.open_explanation(cluster, cursor) or views.timeline(cluster)
         if view.kind.stepper.has_chapters and not view.desk.experiment:

@@ -49,8 +49,10 @@ def test_a_filter_drops_the_nodes_with_their_numbers(notebook: Notebook) -> None
     assert "undefined" not in notebook.thing(view, kind="answer").get_attribute("aria-label")
 
 
-def test_a_pending_pod_is_explained_by_one_click(notebook: Notebook) -> None:
+def test_a_pending_pod_is_explained_from_needs_attention(notebook: Notebook) -> None:
     view = notebook.play(FULL + "c.settle()\nc.show()")
+    Bench(view).use("problems")
+    notebook.lab.idle(notebook.page)
     Bench(view).use("problem-0")
     notebook.lab.idle(notebook.page)
     words = notebook.drawn(view)

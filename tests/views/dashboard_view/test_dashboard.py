@@ -204,6 +204,7 @@ def test_a_broken_route_needs_attention_until_it_is_repaired() -> None:
     view = views.dashboard(cluster)
     route, ingress = (row["text"] for row in view.frame["attention"])
     assert "Gateway egde, does not exist" in route and "has no port 81" in ingress
+    assert view.use("problems").tab == "app"
     assert view.use("problem-1").innermost.desk.selection == ("Ingress", "default/site")
     cluster.kubectl("delete httproute lost")
     cluster.kubectl("""patch svc shop --type=merge -p '{"spec": {"ports": [{"port": 81}]}}'""")

@@ -131,6 +131,8 @@ _LABELS = {
     "kubelets": "Kubelets (grouped)",
 }
 
+# How JupyterLab, VS Code and Colab mark a page that has a dark theme.
+DARK_PAGES = ('[data-jp-theme-light="false"]', "body.vscode-dark", "html[theme=dark]")
 _VARIABLE = re.compile(r"var\(--kl-([a-z-]+)\)")
 
 
@@ -183,10 +185,5 @@ def build_theme_css() -> str:
     light = "".join(f"--kl-{name}:{value};" for name, value in LIGHT.items())
     light += f"--kl-font:{FAMILY};"
     dark = "".join(f"--kl-{name}:{value};" for name, value in DARK.items()) + "--kl-dark:1;"
-    darkened = (
-        '[data-jp-theme-light="false"] .kl',
-        "body.vscode-dark .kl",
-        "html[theme=dark] .kl",
-        ".kl[data-theme=dark]",
-    )
+    darkened = (*(f"{page} .kl" for page in DARK_PAGES), ".kl[data-theme=dark]")
     return f".kl{{{light}}}\n{','.join(darkened)}{{{dark}}}\n"

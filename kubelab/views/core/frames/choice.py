@@ -1,6 +1,6 @@
 """Choose a view's headline. The first of these that applies takes it:
 
-1. A sweep, a question or a preview.
+1. A sweep, a question, a preview or the checkup.
 2. What the user has clicked or stepped to.
 3. The account of the view's component, followed by the story's own headline.
 4. The picture's description.
@@ -52,7 +52,7 @@ def choose_headline(
         return Headline.from_parts(causes.split_sentence(words.sentence))
     if "options" in question and not (frame.get("preview") or view.is_preview):
         return Headline(str(question["what"]).removesuffix("."), str(question["why"]))
-    if frame.get("preview") or frame.get("what_if"):
+    if frame.get("preview") or frame.get("what_if") or frame.get("is_checkup"):
         return _describe_picture(view, words)
     if standstill := _describe_standstill(view):
         return Headline(standstill, RUN_CLOCK)

@@ -30,8 +30,10 @@ from kubelab.views.core.drawing.workload_colors import WorkloadColors
 
 BOX_HEIGHT, LINE_HEIGHT, LEGEND_HEIGHT = 40, 15, 20
 PADDING, GAP, DISK_WIDTH = 11, 6, 18
-MIN_BOX_WIDTH, MAX_BOX_WIDTH, MIN_CARD_WIDTH = 84, 210, 180
+MIN_BOX_WIDTH, MAX_BOX_WIDTH, MIN_CARD_WIDTH = 84, 270, 180
 MIN_ARROW_WIDTH, FAILURE_WIDTH, MAX_ARROW_WIDTH = 34, 66, 130
+# Among more arrows than this, a label would not tell which one it belongs to.
+MAX_LABELED = 5
 DOTS = "2 4"
 
 # The color of each box.
@@ -63,11 +65,11 @@ class AppDrawing:
         # The left, top, right and bottom edges of the labels that have been drawn.
         self.labels: list[tuple[float, float, float, float]] = []
 
-    def measure(self, room: float) -> float:
-        """Return a height that is enough for the graph, which is `room` if its columns fit."""
-        if self._plan(room, is_detailed=False):
-            return room
-        return self._measure_cards(self._sort_cards(self.graph.boxes), False)
+    def fits_columns(self, room: float) -> bool:
+        return self._plan(room, is_detailed=False) is not None
+
+    def fits_cards(self, room: float) -> bool:
+        return self._measure_cards(self._sort_cards(self.graph.boxes), False) <= room
 
     def draw(self, top: float, room: float) -> float:
         """Draw the graph from `top`, within `room` if possible, and return where it ends."""
@@ -157,8 +159,16 @@ class AppDrawing:
         self.picture.add(key, 0, 0, body, layer=LINES, state=arrow.failure)
         if arrow.is_origin:
             self._put_label(key, wrap_text(arrow.failure, x2 - x1 - 6, 12, True), x, y, True)
-        elif arrow.label and measure_text(arrow.label, 12) <= x2 - x1 - 12:
+        elif self._has_label(arrow) and measure_text(arrow.label, 12) <= x2 - x1 - 12:
             self._put_label(key, [arrow.label], x, y, False)
+
+    def _has_label(self, arrow: Arrow) -> bool:
+        """Check for a route's path, or for the variable that is all there is to an arrow."""
+        ways = self.columns.ways
+        column = next(one for one in self.columns.slots if ways[arrow][-1] in one)
+        is_clear = sum(not set(way[1:]).isdisjoint(column) for way in ways.values()) <= MAX_LABELED
+        is_needed = arrow.source.kind in ROUTE_KINDS or not arrow.was_sent
+        return bool(arrow.label) and is_needed and is_clear
 
     def _put_label(self, key: str, lines: list[str], x: float, y: float, is_alarm: bool) -> None:
         """Write above or below a point, wherever there is room. A failure is written anyway."""

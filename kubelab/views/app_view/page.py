@@ -49,7 +49,8 @@ def render_html(
         f"<div>{escape_text(join_sentences([f'Also, {one}']))}</div>" for one in findings[1:]
     )
     return (
-        f'<style>{STYLE}</style><div class="kl-app" style="max-width: {WIDTH + 4}px; width: 100%; '
+        f'<style>{STYLE}</style><div class="kl-app" style="max-width: {WIDTH + 20}px; width: 100%; '
+        "box-sizing: border-box; overflow-wrap: anywhere; "
         f"padding: 8px; border-radius: 10px; background-color: {LIGHT['paper']}; "
         f'color: {LIGHT["ink"]}; font-family: {FONT}; font-size: 14px; line-height: 1.35">'
         f'<div style="font-size: 19px; font-weight: bold"><span {color}>'

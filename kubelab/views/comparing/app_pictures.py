@@ -25,10 +25,13 @@ def _choose_parts(graphs: Sequence[AppGraph], width: float) -> list[AppGraph]:
     ranked.sort(key=lambda one: one not in differing)
     if width < STACK_BELOW:
         return [graph.keep(ranked[:MAX_STACKED_BOXES]) for graph in graphs]
-    for count in range(min(len(ranked), MAX_BOXES), MIN_BOXES, -1):
-        parts = [graph.keep(ranked[:count]) for graph in graphs]
-        if all(AppDrawing(Picture(0, width=width), one, {}).measure(ROOM) <= ROOM for one in parts):
-            return parts
+    # Columns are easier to read than cards, as long as they have everything that differs.
+    tests = (AppDrawing.fits_columns, len(differing)), (AppDrawing.fits_cards, 0)
+    for fits, least in tests:
+        for count in range(min(len(ranked), MAX_BOXES), max(least - 1, MIN_BOXES), -1):
+            parts = [graph.keep(ranked[:count]) for graph in graphs]
+            if all(fits(AppDrawing(Picture(0, width=width), one, {}), ROOM) for one in parts):
+                return parts
     return [graph.keep(ranked[:MIN_BOXES]) for graph in graphs]
 
 

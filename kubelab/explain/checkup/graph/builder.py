@@ -229,6 +229,8 @@ class _Builder:
         title = "Clients" if len(loads.get_loads(problems)) == 1 else f"Load {load.name}"
         box = Box(Subject(CLIENTS, load.name), title, status)
         clients = self.boxes.add(box._replace(is_failing=bool(figures.errors) or is_slow))
+        # Where requests went before they all began to fail would contradict the failure.
+        seconds = latest if figures.share == 1 else seconds
         for client, server in dict.fromkeys(edge for one in seconds for edge, _ in one.edges):
             self._add_edge(load, clients, client, server)
         if not any(source == clients for source, _ in self.arrows):
@@ -355,7 +357,7 @@ class _Builder:
             host, namespace = self.tests[ends][0], split_name(ends[0].key)[0]
             service = self.boxes.find_destination(host, namespace) or ends[1]
             reason = explain(find_problem(self.problems, result, service))
-        return f"{source} cannot connect to {target}{named}, because {reason}"
+        return f"{source} cannot connect to {target}{named}: {reason}"
 
 
 def _get_id(event: Event) -> int:

@@ -66,4 +66,4 @@ def _choose_words(boxes: Boxes, box: Subject, cause: Subject, key: Key) -> str:
         return next((one for one in words if one != "Running"), "not Ready")
     if cause.kind == "Service" and pods:
         return "unreachable"
-    return "has a problem" if pods else "no pods"
+    return "has a problem" if pods else boxes.boxes[box].status

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import NamedTuple
 
+from kubelab.api.helpers.links.table import TEMPLATES
 from kubelab.sim.records.reasons import Subject
 
 # The kinds of box that are no stored object: a load's clients, and a name that leads nowhere.
@@ -102,6 +103,6 @@ class AppGraph(NamedTuple):
     def trim(self) -> AppGraph:
         """Keep at most `MAX_WORKLOADS` workloads, around the findings."""
         ranked = self.rank_boxes()
-        entrances = [one for one in ranked if one.kind in (CLIENTS, *ROUTE_KINDS)]
-        others = [one for one in ranked if one.kind not in (CLIENTS, *ROUTE_KINDS)]
-        return self.keep({*entrances[: MAX_WORKLOADS // 2], *others[:MAX_WORKLOADS]})
+        workloads = [one for one in ranked if one.kind in TEMPLATES]
+        others = [one for one in ranked if one.kind not in TEMPLATES]
+        return self.keep({*workloads[:MAX_WORKLOADS], *others[: MAX_WORKLOADS // 2]})

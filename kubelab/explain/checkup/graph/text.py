@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from kubelab.explain.checkup.graph.record import AppGraph, Arrow, Box
 from kubelab.explain.sentences import join_sentences, split_title, to_upper
 from kubelab.sim.interface.plurals import format_count, join_names
@@ -18,7 +20,7 @@ def split_finding(finding: str) -> tuple[str, str]:
     """Split a finding into a title without a period, and the sentences that follow it."""
     statement, _, details = finding.partition(". ")
     title, cause = split_title(statement)
-    return to_upper(title), join_sentences([cause, details])
+    return re.sub("^requests to", "Requests to", to_upper(title)), join_sentences([cause, details])
 
 
 def list_parts(box: Box) -> list[str]:

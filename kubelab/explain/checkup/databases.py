@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from kubelab.api.objects import Obj, controller_of, get
 from kubelab.explain.checkup.record import Concern, Harm, build_concern, find_app
-from kubelab.explain.health.inference import get_subject, is_active, is_deleted
+from kubelab.explain.health.inference import get_subject, is_active, is_deleted, is_ready
 from kubelab.explain.health.problems import Problems
 from kubelab.explain.health.refusals import describe_refusal
 from kubelab.explain.records.holds import find_subject, name_subject
@@ -75,13 +75,28 @@ def _describe(result: LoginResult, database: Database) -> str:
     return describe_refusal({**refusal, "server": name_subject(database.app)})
 
 
-def _iter_refused_logins(problems: Problems, database: Database) -> Iterator[Concern]:
-    server, stored = database.server, problems.stored
-    results = {
+def _judge_logins(database: Database) -> dict[str, tuple[LoginResult, int]]:
+    """Return the latest login from each address that would still be refused, with its time."""
+    return {
         address: (result, ns)
-        for address, (request, ns) in server.logins.items()
-        if (result := server.check_login(database.process, request, address)).error
+        for address, (request, ns) in database.server.logins.items()
+        if (result := database.server.check_login(database.process, request, address)).error
     }
+
+
+def iter_locked_out(problems: Problems) -> Iterator[tuple[Subject, Subject]]:
+    """Yield each app that a database would still refuse, even if it has exited, and that one."""
+    pods = sorted(problems.stored.list_kind("Pod"), key=is_active)
+    owners = {get(one, "status", "podIP"): one for one in pods}
+    for database in _iter_databases(problems):
+        for address, (_, ns) in _judge_logins(database).items():
+            if (pod := owners.get(address)) and (_has_run_since(pod, ns) or not is_ready(pod)):
+                if parse_timestamp(pod["metadata"]["creationTimestamp"]) <= ns:
+                    yield find_app(problems.stored, get_subject(pod)), database.app
+
+
+def _iter_refused_logins(problems: Problems, database: Database) -> Iterator[Concern]:
+    stored, results = problems.stored, _judge_logins(database)
     apps: set[Subject] = set()
     for pod in filter(is_active, stored.list_kind("Pod")) if results else ():
         refusal = results.get(get(pod, "status", "podIP"))

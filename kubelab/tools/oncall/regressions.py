@@ -93,16 +93,20 @@ class EndState:
         """Describe the new findings, unless a fault or the diagnosis of a workload tells them."""
         new = subtract(self._concerns, baseline._case.concerns)
         texts = [one.text for one in new if one.harm is not Harm.FAULT and not _is_shown(one)]
-        return (*texts, *compare_loads(baseline._problems, self._problems, new))
+        told = [*new, *self._find_mended(baseline)]
+        return (*texts, *compare_loads(baseline._problems, self._problems, told))
 
     def list_mended(self, baseline: EndState) -> tuple[str, ...]:
         """Describe the findings that only the baseline has."""
+        return tuple(one.text for one in self._find_mended(baseline))
+
+    def _find_mended(self, baseline: EndState) -> tuple[Concern, ...]:
         if self._case.facts is not None:
             return ()  # The images of an imported cluster do not run, so no repair is known.
         # An app that has another problem instead, or that is gone, has not been repaired.
         troubled = {part.key.app for one in self._case.concerns for part in one.parts}
         return tuple(
-            one.text
+            one
             for one in subtract(baseline._concerns, self._case.concerns)
             if one.key.app not in troubled
             and (one.harm is Harm.FAULT or find_subject(self._end, one.key.app))

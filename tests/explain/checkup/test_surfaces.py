@@ -168,7 +168,7 @@ def test_both_comparisons_begin_with_what_only_one_side_has(shop):
     closed = outcome.cluster
     state = views.side_by_side(shop, closed).state()
     assert state["head"]["sentence"]["text"].startswith("Only in “What if”, 100% of the requests")
-    assert "1 problem on one side only" in state["picture"].svg()
+    assert "all fail" in state["picture"].svg()
     repair = closed.what_if(lambda c: c.kubectl("delete networkpolicy shut"), 20)
     assert repair.text().startswith("Only without the change, 100% of the requests to api fail")
 

@@ -1,7 +1,7 @@
 """Build the graph of a cluster's apps from its routes, variables, recorded calls and loads.
 
 An arrow fails only if a load's latest requests have failed along it, if a test connection from its
-workload fails on a copy, or if a finding stands behind its last refused login. A task's graph has
+workload fails on a copy, or if a database would still refuse its last login. A task's graph has
 only statuses and arrows.
 """
 
@@ -16,6 +16,7 @@ from urllib.parse import urlsplit
 
 from kubelab.api.objects import get
 from kubelab.explain import forks
+from kubelab.explain.checkup.databases import iter_locked_out
 from kubelab.explain.checkup.findings import run_checkup
 from kubelab.explain.checkup.graph import loads
 from kubelab.explain.checkup.graph.boxes import Boxes, list_hosts, split_address
@@ -89,9 +90,14 @@ class _Builder:
         for app, obj in self.boxes.workloads.items():
             for mention in iter_mentions(self.problems, obj):
                 self._add_mention(app, mention)
-        doubts = self._test_connections(namespace) if self.can_mark else []
+        # Programs and kernels do not remember their earlier states.
+        can_test = self.can_mark and self.problems.event >= len(self.problems.cluster.trace)
+        locked_out = list(iter_locked_out(self.problems)) if can_test else []
+        for ends in locked_out:
+            self._fail(ends, "login refused")
+        doubts = self._test_connections(namespace) if can_test else []
         if self.can_mark:
-            mark_boxes(self.boxes, self.concerns)
+            mark_boxes(self.boxes, self.concerns, {client for client, _ in locked_out})
         # A name without a Service is drawn only once it is known to matter.
         arrows = [
             one
@@ -203,9 +209,6 @@ class _Builder:
             if call.detail.get("protocol", "TCP") == "TCP":
                 port = call.detail.get("port") or parse_address(call.detail.get("url", ""))[1]
                 self.tests[source, target] = host, port or 80
-            is_refused = is_own and replies and "server_error" in replies[-1].detail
-            if is_refused and any(source in one.about for one in self.concerns):
-                self._fail((source, target), "login refused")
 
     # Loads.
 
@@ -307,7 +310,7 @@ class _Builder:
     def _test_connections(self, namespace: str) -> list[str]:
         """Try each arrow from a workload, and describe the failures that no finding covers."""
         cluster = self.problems.cluster
-        if self.problems.event < len(cluster.trace) or forks.find_obstacle(cluster):
+        if forks.find_obstacle(cluster):
             return []
         probes: dict[Probe, list[Ends]] = {}
         for ends, (host, port) in self.tests.items():

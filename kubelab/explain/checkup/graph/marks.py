@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 
 from kubelab.api.helpers.podstatus import PodSummary
 from kubelab.explain.checkup.graph.boxes import Boxes
@@ -11,13 +11,18 @@ from kubelab.explain.checkup.record import Concern, Harm, Key, find_app
 from kubelab.explain.health.inference import get_subject, is_active, is_ready
 from kubelab.sim.records.reasons import Subject
 
-WORDS = {Harm.LOST_DATA: "data lost", Harm.DENIED: "forbidden"}
+WORDS = {Harm.LOST_DATA: "data problem", Harm.DENIED: "forbidden"}
 
 
-def mark_boxes(boxes: Boxes, concerns: Iterable[Concern]) -> None:
-    """Give each box the words for the worst finding whose cause it holds."""
+def mark_boxes(boxes: Boxes, concerns: Iterable[Concern], locked_out: Collection[Subject]) -> None:
+    """Give each box the words for the worst finding whose cause it holds.
+
+    The cause of a refused login lies on the arrow from an app that is `locked_out`.
+    """
     for concern in concerns:
         for cause, key in _iter_causes(concern):
+            if key.harm is Harm.DENIED and key.app in locked_out:
+                break
             homes = boxes.homes.get(cause) or boxes.homes.get(find_app(boxes.stored, cause), [])
             for box in (boxes.boxes[one] for one in homes):
                 mark = box.mark or _choose_words(boxes, box.subject, cause, key)

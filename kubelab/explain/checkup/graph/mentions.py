@@ -41,7 +41,7 @@ class Mention(NamedTuple):
 
 def parse_address(text: str) -> tuple[str, int]:
     """Return the host and the port of a URL or of `HOST:PORT`, without any credentials."""
-    scheme, _, rest = text.strip().rpartition("://")
+    scheme, _, rest = text.strip().partition("://") if "://" in text else ("", "", text.strip())
     match = ADDRESS.fullmatch(rest.rpartition("@")[2])
     if match is None or match[1].isdigit():
         return "", 0
@@ -54,7 +54,7 @@ def iter_mentions(problems: Problems, workload: Obj) -> Iterator[Mention]:
     for container in (*(spec.get("initContainers") or ()), *(spec.get("containers") or ())):
         image = _find_image(problems, container)
         values, secret = _read_variables(problems, namespace_of(workload), container, image)
-        for url in _list_urls(image):
+        for url in [] if _runs_command(container, image) else _list_urls(image):
             names = [one.strip().removeprefix("env.") for one in PLACEHOLDER.findall(url)]
             host, port = parse_address(_fill(url, values))
             own = (one for one in names if host and parse_address(values.get(one, ""))[0] == host)
@@ -86,9 +86,20 @@ def _find_image(problems: Problems, container: Obj) -> CustomImage | None:
     return find_image(added_images(problems.cluster.world), reference)
 
 
+def _runs_command(container: Obj, image: CustomImage | None) -> bool:
+    """Check whether a container runs one of a description's other commands, and not its server."""
+    line = " ".join(map(str, (*(container.get("command") or ()), *(container.get("args") or ()))))
+    commands = image.description.commands if image and image.description else ()
+    return any(all(word in line for word in one.words) for one in commands)
+
+
 def _list_urls(image: CustomImage | None) -> list[str]:
     description = image.description if image else None
-    return [call.url for route in description.routes for call in route.calls] if description else []
+    if description is None:
+        return []
+    # Another command's calls appear once it has made them.
+    calls = [call for route in description.routes for call in route.calls]
+    return [one.url for one in (*(own.call for own in description.calls), *calls)]
 
 
 def _read_variables(

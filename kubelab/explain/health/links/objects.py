@@ -77,9 +77,9 @@ def iter_references(stored: Stored, kind: str) -> Iterator[Reference]:
             owner, path = template
             end = End(owner, (*path, "metadata", "name"), name_of(claim))
             yield Reference(end, CLAIM, namespace_of(claim))
-        elif owner := controller_of(claim):
+        elif maker := controller_of(claim):
             # A pod's ephemeral volume, or the disk of an operator's database.
-            end = End(Obj(kind=owner["kind"], metadata=owner), (), name_of(claim))
+            end = End(Obj(kind=maker["kind"], metadata=maker), (), name_of(claim))
             yield Reference(end, CLAIM, namespace_of(claim))
 
 

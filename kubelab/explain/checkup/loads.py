@@ -82,7 +82,10 @@ def _iter_routes(problems: Problems, host: str) -> Iterator[Subject]:
     """Yield the Ingresses and HTTPRoutes that have a rule for a host."""
     for kind in ("Ingress", "HTTPRoute"):
         for obj in routes.list_objects(problems, kind):
-            if any(one.address.partition("/")[0] == host for one in routes.list_backends(obj)):
+            hosts = [one.address.partition("/")[0] for one in routes.list_backends(obj)]
+            # The rule of an Ingress may name a host, and have no paths.
+            hosts += [rule.get("host", "") for rule in routes.list_rows(obj, "spec", "rules")]
+            if host in hosts:
                 yield get_subject(obj)
 
 

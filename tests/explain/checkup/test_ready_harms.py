@@ -99,6 +99,10 @@ def test_an_ingress_is_found_by_the_host_header_of_a_failing_load():
     assert "no rule matches shop.example.com/items" in diagnosis
     assert "succeed" not in diagnosis
 
+    c.kubectl("""patch ingress site -p '{"spec": {"rules": [{"host": "shop.example.com"}]}}'""")
+    c.run(6)
+    assert "no rule matches" in str(c.diagnose("ingress/site"))
+
 
 def test_requests_that_were_always_slow_are_a_quiet_finding():
     c = start()

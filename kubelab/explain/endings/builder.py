@@ -65,7 +65,7 @@ def _list_deciders(
     is_crowded = len(results) > MAX_LISTED or find_preemption(story.milestones) is not None
     has_failed = traffic is not None and traffic.failed > 0
     repaired = {one.subject for one in results if one.kind is EffectKind.REPAIRED}
-    disks, deciders = list_data_effects(story), []
+    disks, deciders = list_data_effects(story), list[Effect]()
     if all(one.facts[0].name != "files elsewhere" for one in disks):
         deciders += standing.iter_data_losses(story, concerns)
     left = {one.subject for one in deciders}

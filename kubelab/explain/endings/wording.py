@@ -266,7 +266,7 @@ def _add_edits(ending: Ending, title: str, sentences: list[Sentence]) -> list[Se
         # What pods have of a setting's new value is told elsewhere.
         applied = [one for one in ending.edits if one.path and one.is_applied]
         applied = [one for one in applied if one.new is None or one.path[0] != "data"]
-        facts = (one for it in (ending.change, *ending.effects) for one in it.facts)
+        facts = [*ending.change.facts, *(one for it in ending.effects for one in it.facts)]
         if not applied or any(one.name in NAMES_EDITS for one in facts):
             return sentences
         return [*sentences, (Need.DETAIL, f"{describe_edits(applied)}.")]

@@ -136,6 +136,11 @@ def _choose_role(
     if is_direct or related:
         if is_explained:
             return Role.BESIDE if concern.miss else None
+        if ending.leads_with_outage and concern.harm is Harm.DOWN and concern.problem is None:
+            # No status shows repeated evictions, so nothing else leads from the outage to them.
+            services = {shorten(one.key) for one in concern.about if one.kind == "Service"}
+            if (traffic := ending.clients.traffic) and not services.isdisjoint(traffic.targets):
+                return Role.CAUSE
         if ending.change.request:
             # If an earlier change has the headline, the request's own verdict comes first.
             return Role.TOUCHED if ending.headline is ending.change else Role.BESIDE

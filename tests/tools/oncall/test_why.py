@@ -79,7 +79,7 @@ ANSWERS = [
     ("secret", "CreateContainerConfigError", 'secret "nosuch" not found'),
     ("volume", "ContainerCreating", 'cannot mount volume d: secret "nosuch" not found'),
     ("unready", "NotReady", "HTTP probe failed with statuscode: 404"),
-    ("good", "Healthy", "No problems found"),
+    ("good", "Healthy", "Also, Service astray has no endpoints"),
     ("done", "Succeeded", "has completed"),
     ("failed", "Failed", "with code 4"),
     ("other", "OtherScheduler", "uses the scheduler volcano"),

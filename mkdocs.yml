@@ -52,6 +52,7 @@ nav:
       - reference/ingress.md
       - reference/storage.md
   - quickstart.md
+  - own-app.md
   - workbench.md
   - views.md
   - concepts.md

@@ -1487,8 +1487,8 @@ class Cluster(InspectionMixin):
         The answer says what is only inferred or unknown. Its tests, such as requests to a Service,
         run on a copy, so the cluster does not advance.
 
-        Without an object, it lists everything that is wrong, the worst first, and tests nothing.
-        With one, it begins with the findings about that object, and then examines the following:
+        Without an object, it lists everything that is wrong, the worst first, and shows who calls
+        whom. With one, it begins with the findings about that object, and then examines these:
 
         - Any object: Its status, conditions and Events. Only in a simulated cluster: The reasons
           that components have recorded, and whether the control plane and the nodes are up.
@@ -1510,7 +1510,7 @@ class Cluster(InspectionMixin):
                 or all namespaces if there is no object.
 
         Returns:
-            The diagnosis, which displays as text.
+            The diagnosis, which displays as text or, without an object, as a picture of the apps.
 
         Raises:
             ApiError: The object does not exist.

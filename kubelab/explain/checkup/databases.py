@@ -84,15 +84,16 @@ def _judge_logins(database: Database) -> dict[str, tuple[LoginResult, int]]:
     }
 
 
-def iter_locked_out(problems: Problems) -> Iterator[tuple[Subject, Subject]]:
-    """Yield each app that a database would still refuse, even if it has exited, and that one."""
+def iter_locked_out(problems: Problems) -> Iterator[tuple[Subject, Subject, str]]:
+    """Yield each app that would still be refused, even if it has exited, the database, and why."""
     pods = sorted(problems.stored.list_kind("Pod"), key=is_active)
     owners = {get(one, "status", "podIP"): one for one in pods}
     for database in _iter_databases(problems):
-        for address, (_, ns) in _judge_logins(database).items():
+        for address, (result, ns) in _judge_logins(database).items():
             if (pod := owners.get(address)) and (_has_run_since(pod, ns) or not is_ready(pod)):
                 if parse_timestamp(pod["metadata"]["creationTimestamp"]) <= ns:
-                    yield find_app(problems.stored, get_subject(pod)), database.app
+                    app = find_app(problems.stored, get_subject(pod))
+                    yield app, database.app, _describe(result, database)
 
 
 def _iter_refused_logins(problems: Problems, database: Database) -> Iterator[Concern]:

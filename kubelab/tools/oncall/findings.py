@@ -130,7 +130,9 @@ def list_findings(cluster: ClusterLike, namespace: str = "") -> Answer:
     causes = [one.problem for one in wrong if one.problem]
     is_inferred = facts is not None or any(one.root.is_inferred for one in causes)
     # A policy may be meant to cut a workload off, so a failed test alone is no problem.
-    all_clear = f"No problems found in {place}.{' However:' * bool(graph.doubts)}"
+    all_clear = f"No problems found in {place}."
+    if graph.doubts:
+        all_clear = f"No status in {place} shows a problem, but not every call gets through:"
     answer = Overview(
         f"namespace/{namespace}" if namespace else "cluster",
         "Degraded" if wrong else "Healthy",

@@ -41,6 +41,7 @@ from kubelab.tools.oncall.waiting import summarize_rejections
 WOULD_VIOLATE = "would violate the pod's disruption budget"
 # How kubectl drain reports that it gave up on an eviction, or on waiting for an evicted pod.
 DRAIN_TIMEOUTS = ("global timeout reached", "to terminate: context deadline exceeded")
+SAME_REQUESTS = "The requests of the running load fare alike with and without the change."
 # The maximum number of owners whose reasons are printed.
 MAX_OWNERS_SHOWN = 10
 # The maximum number of diagnoses that are printed.
@@ -159,6 +160,8 @@ class Outcome(NamedTuple):
         diagnoses = self._list_diagnoses()
         if not (lines or diagnoses or self.unsure or self.findings):
             lines += self._iter_all_clear_lines()
+        elif not (self.findings or self.mended) and has_running_load(self.cluster):
+            lines.append(SAME_REQUESTS)
         if self.faults:
             lines.insert(0, f"After the change, {'; '.join(self.faults)}.")
         lines[:0] = self._iter_finding_lines()
@@ -181,7 +184,7 @@ class Outcome(NamedTuple):
         is_imported = coverage.get_import_facts(self.cluster) is not None
         untested = f"{'Readiness and requests' if is_imported else 'Requests'} were not tested."
         if has_running_load(self.cluster):
-            untested = "The requests of the running load fare alike."
+            untested = SAME_REQUESTS
         if self.faults:
             yield f"No pod is rescheduled or stops working. {untested}"
         else:

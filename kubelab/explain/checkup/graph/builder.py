@@ -93,11 +93,10 @@ class _Builder:
         # Programs and kernels do not remember their earlier states.
         can_test = self.can_mark and self.problems.event >= len(self.problems.cluster.trace)
         locked_out = list(iter_locked_out(self.problems)) if can_test else []
-        for ends in locked_out:
-            self._fail(ends, "login refused")
-        doubts = self._test_connections(namespace) if can_test else []
+        doubts = self._mark_logins(locked_out, namespace)
+        doubts += self._test_connections(namespace) if can_test else []
         if self.can_mark:
-            mark_boxes(self.boxes, self.concerns, {client for client, _ in locked_out})
+            mark_boxes(self.boxes, self.concerns, {client for client, *_ in locked_out})
         # A name without a Service is drawn only once it is known to matter.
         arrows = [
             one
@@ -254,7 +253,7 @@ class _Builder:
         service, name = find_target(self.problems.stored.moment, load.spec)
         if service in self.boxes.homes:
             return self.boxes.homes[service]
-        if (service or "." in name) and (route := self._find_entrance(load)):
+        if (service or load.spec.address or "." in name) and (route := self._find_entrance(load)):
             return [route]
         return [self.boxes.add_missing(name)] if self.can_mark and not service else []
 
@@ -305,7 +304,19 @@ class _Builder:
             path += [one for one in ends[:1] if one != path[-1]]
         return path
 
-    # Test connections.
+    # Logins and test connections.
+
+    def _mark_logins(
+        self, refusals: list[tuple[Subject, Subject, str]], namespace: str
+    ) -> list[str]:
+        """Mark the refused logins, and describe those whose cause no finding gives."""
+        doubts: dict[str, None] = {}
+        for client, database, cause in refusals:
+            self._fail((client, database), "login refused")
+            is_wanted = (client, database) in self.arrows and _is_in((client, database), namespace)
+            if is_wanted and not any(cause in one.text for one in self.concerns):
+                doubts[f"{self.boxes.boxes[client].title} cannot log in: {cause}"] = None
+        return list(doubts)
 
     def _test_connections(self, namespace: str) -> list[str]:
         """Try each arrow from a workload, and describe the failures that no finding covers."""
@@ -314,7 +325,7 @@ class _Builder:
             return []
         probes: dict[Probe, list[Ends]] = {}
         for ends, (host, port) in self.tests.items():
-            is_wanted = not namespace or any(split_name(one.key)[0] == namespace for one in ends)
+            is_wanted = _is_in(ends, namespace)
             pod = self.boxes.find_client_pod(ends[0]) if is_wanted and ends in self.arrows else None
             port = port or self._choose_port(host, ends[0])
             if pod and 0 < port <= MAX_PORT and not self._is_external(ends[1]):
@@ -361,6 +372,10 @@ class _Builder:
             service = self.boxes.find_destination(host, namespace) or ends[1]
             reason = explain(find_problem(self.problems, result, service))
         return f"{source} cannot connect to {target}{named}: {reason}"
+
+
+def _is_in(ends: Ends, namespace: str) -> bool:
+    return not namespace or any(split_name(one.key)[0] == namespace for one in ends)
 
 
 def _get_id(event: Event) -> int:

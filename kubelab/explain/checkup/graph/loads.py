@@ -99,8 +99,9 @@ def _iter_differences(
     if _fail_differently(*recent):
         now, instead = format_share(recent[1].share), format_share(recent[0].share)
         yield Harm.REQUESTS_FAIL, f"{now} of the requests to {target} fail, instead of {instead}"
-    elif _fail_differently(a, b):
-        counts = f"{b.errors or 'none'} of {b.requests} requests to {target} have failed"
+    elif _fail_differently(a, b) or bool(a.errors) != bool(b.errors):
+        verb = "has" if b.errors == 1 else "have"
+        counts = f"{b.errors or 'none'} of {b.requests} requests to {target} {verb} failed"
         yield Harm.REQUESTS_FAIL, f"{counts}, instead of {a.errors or 'none'}"
     slow = [
         (subject, verb, getattr(pair[0], field), getattr(pair[1], field))

@@ -55,7 +55,7 @@ class AppGraph(NamedTuple):
 
     Attributes:
         findings: The texts of the checkup's findings, apart from the quiet ones.
-        doubts: A clause for each failed test connection that no finding accounts for.
+        doubts: A clause for each refused login or failed test connection without a finding.
         omitted: The number of boxes that were left out.
         has_load: Whether a load is sending requests.
     """

@@ -20,8 +20,8 @@ RECENT_SECONDS = 10
 # A figure differs if it is this many times the other, and chance cannot account for that.
 MIN_RATIO, MIN_DEVIATIONS = 1.4, 2.5
 MIN_EXTRA_SECONDS, MIN_EXTRA_SHARE, MIN_FAILURES = 0.005, 0.05, 3
-# The number of responses that a median and a 95th percentile need.
-MIN_RESPONSES, MIN_TAIL_RESPONSES = 10, 200
+# The number of responses that the median, the 95th and the 99th percentile need.
+MIN_RESPONSES, MIN_TAIL_RESPONSES, MIN_PEAK_RESPONSES = 10, 100, 300
 
 
 class Figures(NamedTuple):
@@ -33,6 +33,7 @@ class Figures(NamedTuple):
     responses: int
     median: float
     tail: float
+    peak: float
 
     @property
     def share(self) -> float:
@@ -43,9 +44,9 @@ def measure(seconds: Sequence[SecondStats]) -> Figures:
     from kubelab.addons.load.statistics import compute_percentiles, get_merged_histogram
 
     histogram = get_merged_histogram(seconds)
-    median, tail = compute_percentiles(histogram, 0.5, 0.95)
+    latencies = compute_percentiles(histogram, 0.5, 0.95, 0.99)
     requests, errors = sum(one.requests for one in seconds), sum(one.errors for one in seconds)
-    return Figures(len(seconds), requests, errors, sum(n for _, n in histogram), median, tail)
+    return Figures(len(seconds), requests, errors, sum(n for _, n in histogram), *latencies)
 
 
 def format_share(share: float) -> str:
@@ -108,6 +109,7 @@ def _iter_differences(
         for subject, field, least in (
             ("requests", "median", MIN_RESPONSES),
             ("the slowest 5% of the requests", "tail", MIN_TAIL_RESPONSES),
+            ("the slowest 1% of the requests", "peak", MIN_PEAK_RESPONSES),
         )
         for pair, verb in ((recent, "take"), (whole, "have taken"))
         if min(one.responses for one in pair) >= least

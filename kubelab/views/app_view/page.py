@@ -18,7 +18,7 @@ from kubelab.views.core.drawing.palette import DARK, DARK_PAGES, LIGHT
 from kubelab.views.core.drawing.picture import FONT, WIDTH, escape_text
 
 # The height that is left for the picture in a window of 650 px, and the width of a phone's cell.
-ROOM, NARROW_WIDTH, NARROW_BELOW = 400, 300, 600
+ROOM, NARROW_WIDTH, NARROW_BELOW = 400, 260, 600
 
 
 def _darken(selector: str, rules: str) -> str:

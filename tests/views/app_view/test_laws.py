@@ -126,7 +126,7 @@ def test_the_picture_is_whole_and_has_no_password(seed, fault):
     answer = run_case(seed, fault)[3]
     assert apps.PASSWORD not in read_texts(answer._repr_html_()) + answer.text()
     json.dumps(answer.graph)
-    for width in (300, 800):
+    for width in (260, 800):
         picture = draw_graph(answer.graph, answer.tones, width, 330)
         boxes = [one for one in picture.pieces if one.key.startswith("box/")]
         assert len(boxes) == len(answer.graph.boxes) and "…" not in picture.svg()

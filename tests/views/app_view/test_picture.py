@@ -10,8 +10,6 @@ from tests.support.boots import fork_settled
 from tests.views.app_view import apps
 from tests.views.app_view.test_laws import read_texts
 
-pytestmark = pytest.mark.slow
-
 
 def list_calls(c):
     text = c.diagnose().text().partition("Who calls whom")[2]
@@ -37,6 +35,7 @@ def test_an_address_has_no_credentials(text, address):
     assert parse_address(text) == address
 
 
+@pytest.mark.slow
 def test_a_refused_login_marks_its_arrow_until_it_is_mended():
     c = backends.start(fork_settled(nodes=1), backends.serving(backends.URL))
     c.load.start("http://api/", rps=10)
@@ -54,6 +53,7 @@ def test_a_refused_login_marks_its_arrow_until_it_is_mended():
     assert "--> db" in list_calls(c)
 
 
+@pytest.mark.slow
 def test_an_app_that_exits_at_its_start_shows_what_it_waits_for():
     c = backends.start(fork_settled(nodes=1), {"ports": [80], "calls": [{"url": backends.URL}]})
     c.kubectl("scale deployment db --replicas=0")
@@ -64,6 +64,7 @@ def test_an_app_that_exits_at_its_start_shows_what_it_waits_for():
     assert "Deployment db is scaled to 0" in c.diagnose().text()
 
 
+@pytest.mark.slow
 def test_a_migration_is_a_box_with_its_call():
     commands = {"npm run migrate": [{"url": "tcp://db:5432"}]}
     image = backends.serving("http://ledger/") | {"commands": commands}
@@ -95,6 +96,7 @@ def test_a_dotted_arrow_fails_only_if_its_own_workload_is_cut_off():
     assert len(c.trace) == events
 
 
+@pytest.mark.slow
 def test_needs_attention_opens_the_picture_and_lists_what_has_no_box():
     c = fork_settled(nodes=1)
     c.apply(DEMO_SHOP)
@@ -109,6 +111,7 @@ def test_needs_attention_opens_the_picture_and_lists_what_has_no_box():
     assert states == {"default/db": "no endpoints"}
 
 
+@pytest.mark.slow
 def test_an_outage_that_is_over_still_counts():
     c = apps.start_app(5)[0].fork()
 
@@ -124,6 +127,7 @@ def test_an_outage_that_is_over_still_counts():
     assert "have failed, instead of none" in c.what_if(interrupt, 30).text()
 
 
+@pytest.mark.slow
 def test_a_deleted_database_is_a_difference():
     c = backends.start(fork_settled(nodes=1), backends.serving(backends.URL))
 
@@ -143,6 +147,7 @@ def test_a_deleted_database_is_a_difference():
 
 
 @pytest.mark.sweep
+@pytest.mark.slow
 def test_a_large_app_shows_the_part_around_its_finding():
     calls = apps.choose_calls(4, 16)
     c = apps.build_app(calls)

@@ -36,8 +36,10 @@ ENTRIES = {
     "egress": "egress rule",
 }
 # These steps say nothing about a field.
-SILENT = ("spec", "template", "jobTemplate", "metadata", "containers", "valueFrom", "matchLabels")
-SILENT += ("securityContext", "resources", "http", "httpGet", "tcpSocket")
+SILENT = (
+    *("spec", "template", "jobTemplate", "metadata", "containers", "valueFrom", "matchLabels"),
+    *("securityContext", "resources", "http", "httpGet", "tcpSocket"),
+)
 
 
 def format_value(value: object) -> str:

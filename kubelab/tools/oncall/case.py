@@ -114,6 +114,13 @@ class Case:
                 answers.append(add_likely_remedies(self.likely_remedies, obj, answer))
         return tuple(answers)
 
+    def find_state_in(self, fork: ClusterLike, subject: Subject) -> str:
+        """Return the state that this diagnosis would give an object in a fork."""
+        case = Case(fork, self._diagnose)
+        case.tells_findings = False
+        obj = case.find(*subject)
+        return case._examine(obj).state if obj else NO_ANSWER
+
     def _examine(self, obj: Obj) -> Answer:
         problem = self.problems.find_for(obj) if self.problems.stale_objects else None
         if problem and problem.root.reason == Reason.STALE_CACHE:

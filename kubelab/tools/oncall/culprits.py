@@ -10,6 +10,7 @@ from kubelab.explain.checkup.blame.search import search
 from kubelab.explain.checkup.blame.suspects import (
     Past,
     Suspects,
+    Symptom,
     Verdict,
     build_symptom,
     list_command_starts,
@@ -20,9 +21,11 @@ from kubelab.explain.health.inference import get_subject
 from kubelab.explain.readers.edits import list_edits, list_revision_edits, merge_edits
 from kubelab.explain.records.holds import find_subject
 from kubelab.explain.wording.edits import describe_edit, describe_edits
+from kubelab.sim.records.reasons import Subject
 from kubelab.tools.oncall.answer import NO_ANSWER, Answer
 from kubelab.tools.oncall.case import Case
 
+TESTED_KINDS = ("Service", "Ingress")
 MAX_FINDINGS, MAX_LISTED = 3, 10
 
 
@@ -31,9 +34,11 @@ def add_culprit(case: Case, obj: Obj, answer: Answer) -> Answer:
     if answer.state == NO_ANSWER or case.cluster.history.hides_causes:
         return answer
     subject = get_subject(obj)
-    concerns = [one for one in case.likely_remedies.concerns if subject in one.about]
+    concerns = [one for one in case.concerns if subject in one.about]
     concerns = [one for one in concerns if answer.state != "Healthy" or not one.is_quiet]
     suspects = _find_suspects(case, concerns[:MAX_FINDINGS])
+    if suspects is None and answer.state == "Degraded" and not concerns:
+        suspects = _search_by_test_requests(case, subject)
     if suspects is None or not suspects.edits:
         return answer
     return answer._replace(notes=(*_iter_lines(suspects), *answer.notes))
@@ -49,6 +54,16 @@ def _find_suspects(case: Case, concerns: list[Concern]) -> Suspects | None:
         if suspects := _list_untestable(case, concern):
             return suspects
     return None
+
+
+def _search_by_test_requests(case: Case, subject: Subject) -> Suspects | None:
+    """Find the change behind a failure that only the diagnosis's own requests show."""
+    cluster = case.cluster
+    if subject.kind not in TESTED_KINDS or not any(one.before for one in list_edits(cluster)):
+        return None
+    symptom = Symptom(subject, lambda fork: case.find_state_in(fork, subject) != "Healthy")
+    suspects = Past(cluster).find_suspects(symptom)
+    return suspects and search(cluster, suspects)
 
 
 def _list_untestable(case: Case, concern: Concern) -> Suspects | None:

@@ -155,3 +155,18 @@ def test_a_reopened_cluster_has_the_last_revision(tmp_path):
     opened.run(20)
     text = str(opened.diagnose("deployment/web"))
     assert "Revision 2 changed image of Deployment web from nginx:1.27 to nginx:1.721." in text
+
+
+def test_a_failure_that_only_test_requests_show_is_traced_too():
+    c = start()
+    routes = [{"path": "/*", "calls": [{"url": "http://{{ env.SHOP }}"}]}]
+    c.add_image("team/front", {"ports": [8080], "env": {"SHOP": "localhost"}, "routes": routes})
+    c.kubectl("expose deployment web --port=80")
+    c.kubectl("create deployment front --image=team/front")
+    c.kubectl("set env deployment/front SHOP=web")
+    c.kubectl("expose deployment front --port=8080")
+    c.run(40)
+    c.kubectl("set env deployment/front SHOP- COLOR=blue")
+    c.run(40)
+    blame = "This is because you removed the variable SHOP=web from Deployment front."
+    assert blame in str(c.diagnose("service/front"))

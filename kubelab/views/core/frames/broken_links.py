@@ -79,10 +79,11 @@ def find_drawn_ending(view: View) -> Ending | None:
     return None if view.desk.selection else find_link_ending(view)
 
 
-def _get_drawn_change(ending: Ending) -> Suspects | None:
+def _get_drawn_change(view: View, ending: Ending) -> Suspects | None:
     """Return the changes that the card shows, unless a link has their field or a likely slip."""
     miss, suspects = ending.miss, ending.suspects
-    if suspects is None or suspects.verdict is Verdict.CLEARED:
+    # A component's view keeps its own steps, which show how the change leads to the failure.
+    if suspects is None or suspects.verdict is Verdict.CLEARED or view.kind.component:
         return None
     if miss and is_drawn(miss) and (miss.grade is Grade.LIKELY or is_linked(miss, suspects.edits)):
         return None
@@ -105,7 +106,7 @@ def describe_broken_link(view: View, headline: str) -> str:
 def add_broken_link(view: View, picture: Picture) -> None:
     if (ending := find_drawn_ending(view)) is None:
         return
-    if suspects := _get_drawn_change(ending):
+    if suspects := _get_drawn_change(view, ending):
         draw_card(picture, build_edit_card(suspects, can_search=_can_search(view, suspects)))
     elif ending.miss and is_drawn(ending.miss):
         # The remedy of a second slip waits until that of the first has been applied.
@@ -117,7 +118,7 @@ def list_mend_controls(view: View) -> list[Control]:
     ending = find_drawn_ending(view) if view.is_present and not view.is_preview else None
     if ending is None or view.cluster.followed:
         return []
-    if suspects := _get_drawn_change(ending):
+    if suspects := _get_drawn_change(view, ending):
         return [_build_search_button(suspects)] if _can_search(view, suspects) else []
     if not (ending.miss and is_drawn(ending.miss)):
         return []

@@ -25,7 +25,6 @@ from kubelab.sim.records.reasons import Subject
 from kubelab.tools.oncall.answer import NO_ANSWER, Answer
 from kubelab.tools.oncall.case import Case
 
-TESTED_KINDS = ("Service", "Ingress")
 MAX_FINDINGS, MAX_LISTED = 3, 10
 
 
@@ -59,7 +58,8 @@ def _find_suspects(case: Case, concerns: list[Concern]) -> Suspects | None:
 def _search_by_test_requests(case: Case, subject: Subject) -> Suspects | None:
     """Find the change behind a failure that only the diagnosis's own requests show."""
     cluster = case.cluster
-    if subject.kind not in TESTED_KINDS or not any(one.before for one in list_edits(cluster)):
+    # An object that has a problem of its own, but no finding, is only in a passing stage.
+    if case.problems.find(subject) or not any(one.before for one in list_edits(cluster)):
         return None
     symptom = Symptom(subject, lambda fork: case.find_state_in(fork, subject) != "Healthy")
     suspects = Past(cluster).find_suspects(symptom)

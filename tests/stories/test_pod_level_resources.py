@@ -86,6 +86,15 @@ def test_a_resize_waits_for_room(running):
     assert c.get("Pod", "a")["status"]["allocatedResources"]["cpu"] == "3"
 
 
+def test_a_pod_that_shrinks_makes_room_for_a_pending_one(running):
+    c = running.fork()
+    c.apply(pod("waiting", {"requests": {"cpu": "2"}}))
+    c.run(10)
+    assert c.get("Pod", "waiting")["status"]["phase"] == "Pending"
+    resize(c, {"requests": {"cpu": "1"}}, "big")
+    assert c.run_until("pod/waiting condition=Ready", timeout=20)
+
+
 @pytest.mark.parametrize(
     ("resources", "text"),
     [

@@ -288,10 +288,12 @@ def _get_allocation_status(pod: Obj) -> tuple[Any, ...]:
     """Return a pod's claim statuses and allocated resources, which lag the spec during a resize."""
     status = pod.get("status") or EMPTY
     if "containerStatuses" not in status and "resourceClaimStatuses" not in status:
-        return (None,)
+        return None, None
     statuses = status.get("containerStatuses") or ()
-    return status.get("resourceClaimStatuses"), *[
+    containers = [
         (row["name"], row.get("allocatedResources"), row.get("resources"))
         for row in statuses
         if row.get("allocatedResources") or row.get("resources")
     ]
+    pod_level = status.get("allocatedResources") if pod["spec"].get("resources") else None
+    return status.get("resourceClaimStatuses"), pod_level, *containers

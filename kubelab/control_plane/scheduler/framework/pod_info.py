@@ -165,7 +165,9 @@ def _parse_inputs(pod: Obj) -> tuple[Any, ...]:
     for field in ("containers", "initContainers"):
         for item in spec.get(field) or ():
             inputs += map(item.get, CONTAINER_SCHEDULING_FIELDS)
-    # During a resize, the containers' allocated resources also count.
+    # During a resize, the allocated resources of the pod and its containers also count.
+    if spec.get("resources"):
+        inputs.append(status.get("allocatedResources"))
     for field in ("containerStatuses", "initContainerStatuses"):
         for row in status.get(field) or ():
             inputs += [row.get("name"), row.get("resources"), row.get("allocatedResources")]

@@ -44,8 +44,9 @@ def test_a_hollow_node_that_gets_its_own_kubelet_reports_once(seconds):
 
 
 @pytest.mark.slow
-def test_a_reopened_cluster_does_not_repeat_the_event(tmp_path):
-    c = fork_settled(nodes=2)
+@pytest.mark.parametrize("nodes", [2, 50])
+def test_a_reopened_cluster_does_not_repeat_the_event(tmp_path, nodes):
+    c = fork_settled(nodes=nodes)
     c.kubectl("cordon node-1")
     c.run(11)
     c.save(tmp_path / "saved")

@@ -291,7 +291,8 @@ class HollowNodes(OnDemandNodes):
         if old is None:
             for address in node_status.get_internal_ips(new):
                 self.addresses[address] = name_of(new)
-        if name_of(new) in self.played and is_cordoned(old) != is_cordoned(new):
+        # The nodes of a reopened cluster arrive as new ones, and have reported their cordons.
+        elif name_of(new) in self.played and is_cordoned(old) != is_cordoned(new):
             # A change that is undone before the next check leaves no Event.
             if name_of(new) in self.toggled:
                 del self.toggled[name_of(new)]

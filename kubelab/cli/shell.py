@@ -19,19 +19,12 @@ from typing import Any
 
 from kubelab.cli.background.home import Home, build_python_command
 from kubelab.sim.host import storage
-from kubelab.sim.host.loopback import LOOPBACK_NAMES, LOOPBACK_SUFFIXES
+from kubelab.sim.host.loopback import BYPASS_PROXY, NO_PROXY, build_no_proxy
 from kubelab.tools.kubeconfig.home_folder import HOME_VARIABLE
 
 STANDINS = ("minikube", "kind", "k3d", "docker")
 # These would point the stand-ins at what the real programs use.
 UNSET_VARIABLES = ("MINIKUBE_ACTIVE_DOCKERD", "MINIKUBE_PROFILE", "KIND_CLUSTER_NAME")
-NO_PROXY = ",".join((*LOOPBACK_NAMES, *LOOPBACK_SUFFIXES))
-# Adds hosts to those that programs reach without an HTTP proxy. A `*` works only on its own.
-BYPASS_PROXY = """\
-no_proxy=${{no_proxy:-${{NO_PROXY:-}}}}
-[ "$no_proxy" = '*' ] || no_proxy="${{no_proxy:+$no_proxy,}}{hosts}"
-export no_proxy
-"""
 # Runs the program that a script of the same name hides. It searches only the rest of PATH, because
 # nested shells may have one such script each.
 RUN_REAL = """\
@@ -190,9 +183,7 @@ def _get_variables(home: Home) -> dict[str, str]:
 def _build_environment(home: Home) -> dict[str, str]:
     environment = {key: value for key, value in os.environ.items() if key not in UNSET_VARIABLES}
     path = [str(home.path / "bin"), os.environ.get("PATH", os.defpath), str(home.path / "fallback")]
-    exempt = os.environ.get("no_proxy") or os.environ.get("NO_PROXY")
-    # A `*` works only on its own.
-    environment["no_proxy"] = "*" if exempt == "*" else ",".join(filter(None, (exempt, NO_PROXY)))
+    environment["no_proxy"] = build_no_proxy(os.environ)
     return {**environment, **_get_variables(home), "PATH": os.pathsep.join(path)}
 
 

@@ -12,6 +12,8 @@ import shlex
 import sys
 from pathlib import Path
 
+from kubelab.sim.host.loopback import BYPASS_PROXY, NO_PROXY, build_no_proxy
+
 BASH = """\
 [ -f ~/.bashrc ] && . ~/.bashrc
 {exports}
@@ -46,8 +48,10 @@ def prepare_shell_command(
 ) -> tuple[list[str], dict[str, str]]:
     """Return the shell's command line and environment, writing startup files to `folder`."""
     shell = os.environ.get("SHELL") or "/bin/sh"
-    environment = {**os.environ, **settings}
+    environment = {**os.environ, **settings, "no_proxy": build_no_proxy(os.environ)}
     exports = "\n".join(f"export {name}={shlex.quote(text)}" for name, text in settings.items())
+    # A startup file may have replaced `no_proxy`.
+    exports += "\n" + BYPASS_PROXY.format(hosts=NO_PROXY)
     fields = {"exports": exports, "history": shlex.quote(str(folder / "history"))}
     name = Path(shell).name
     if name == "bash":

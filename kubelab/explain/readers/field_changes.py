@@ -18,7 +18,7 @@ MAX_VALUE_LENGTH = 24
 class FieldChange(NamedTuple):
     """A field that is `SET`, `ADDED` or `REMOVED`. A long or secret `value` is None.
 
-    `before` and `after` are the whole values, except in a Secret.
+    `before` and `after` are the whole values, except in a Secret and for passwords.
     """
 
     path: str
@@ -54,8 +54,15 @@ def list_changed_fields(old: Obj, new: Obj) -> list[FieldChange]:
         if "last-applied-configuration" not in change.path
     ]
     if new["kind"] == "Secret":
-        return [FieldChange(one.path, verb=one.verb) for one in changes]
-    return changes
+        return list(map(_hide, changes))
+    return [
+        one._replace(before=mask_passwords(one.before), after=mask_passwords(one.after))
+        for one in changes
+    ]
+
+
+def _hide(change: FieldChange) -> FieldChange:
+    return FieldChange(change.path, verb=change.verb)
 
 
 def list_status_changes(old: Obj, new: Obj) -> list[FieldChange]:
@@ -88,7 +95,7 @@ def _list_block_differences(
         inner = f"{path}.{name}".removeprefix("spec.template.spec.")
         own = _iter_differences(get(old, name), get(new, name), inner)
         label = get(new, "name") if name == "value" else name if path == "data" else ""
-        changes += (one._replace(value=None) for one in own) if is_password_name(label) else own
+        changes += map(_hide, own) if is_password_name(label) else own
     if len(changes) > MAX_ADDED_VALUES and None in (old, new):
         return [FieldChange(path, verb=ADDED if new else REMOVED, before=old, after=new)]
     return changes

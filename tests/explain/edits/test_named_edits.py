@@ -57,3 +57,12 @@ def test_only_a_value_that_the_user_left_out_is_called_the_default(target):
     c.run(5)
     text = str(c.diagnose("service/web"))
     assert "targetPort 8111" in text and ("(the default)" in text) == (not target)
+
+
+def test_the_map_shows_no_password_of_a_variable(tmp_path):
+    c = start()
+    for password in ("hunter2", "hunter3"):
+        c.kubectl(f"set env deployment/web DB_PASSWORD={password}")
+        view = views.architecture(c).end()
+        assert "DB_PASSWORD" in read(view)
+        assert "hunter" not in read(view) + draw(view, tmp_path)

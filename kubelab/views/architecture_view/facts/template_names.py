@@ -6,6 +6,8 @@ import re
 from collections.abc import Iterator, Sequence
 
 from kubelab.api.objects import Obj, get
+from kubelab.explain.records.secrets import mask_passwords
+from kubelab.sim.records.passages import HIDDEN
 from kubelab.views.architecture_view.facts.card_text import format_value
 
 Path = tuple[str, ...]
@@ -22,7 +24,8 @@ TELLING_FIELDS = ("image", "env", "envFrom", "command", "args", "resources", "sp
 
 def list_fields(template: Obj) -> Fields:
     """Return every block and value of a template by its path. A block has the value `...`."""
-    return dict(_iter_fields(template, ()))
+    fields = _iter_fields(mask_passwords(template), ())
+    return {path: value for path, value in fields if value != HIDDEN}
 
 
 def _iter_fields(value: object, path: Path) -> Iterator[tuple[Path, object]]:

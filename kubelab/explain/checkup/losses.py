@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.credentials.users import SERVICE_ACCOUNT
-from kubelab.api.helpers.links.table import CLAIM, VOLUME
+from kubelab.api.helpers.links.table import CLAIM, VOLUME, list_references
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of
 from kubelab.api.rbac.rule_resolver import PREFIXES, RuleResolver
 from kubelab.api.rbac.rule_resolver import Subject as Holder
@@ -16,7 +16,7 @@ from kubelab.explain import forks
 from kubelab.explain.checkup.refusals import MAX_REMEMBERED
 from kubelab.explain.health.inference import Stored, get_subject, is_deleted, is_ready
 from kubelab.explain.health.links.access import is_possible
-from kubelab.explain.health.links.objects import find_author
+from kubelab.explain.health.links.objects import find_author, iter_references
 from kubelab.explain.past import find_object
 from kubelab.explain.records.actions import get_action_log
 from kubelab.explain.records.permissions import build_resolver, name_user
@@ -37,6 +37,7 @@ def list_losses(before: Stored, after: Stored, spared: Collection[Subject] = ())
     return [
         *filter(None, pods),
         *_iter_lost_disks(before, after),
+        *_iter_moved_data(before, after),
         *_iter_lost_access(before, after),
     ]
 
@@ -110,6 +111,40 @@ def _iter_lost_disks(before: Stored, after: Stored) -> Iterator[str]:
             is_kept = later and not is_deleted(later) and get(later, "spec", "volumeName") == name
             if not (is_kept and find_object(after.moment, VOLUME, name)):
                 yield f"Claim {name_of(claim)} loses its volume {name}."
+
+
+def _iter_moved_data(before: Stored, after: Stored) -> Iterator[str]:
+    """Find the claims that a second app has begun to use, or that their only app has left."""
+    if not before.list_kind(CLAIM):
+        return
+    old, new = _group_claim_users(before), _group_claim_users(after)
+    for key, users in old.items():
+        name, gained = key.rpartition("/")[2], sorted(new[key] - users)
+        if gained and users & new[key]:
+            yield f"{_name_app(gained[0])} shares claim {name} with {_name_app(min(users))}."
+        elif not new[key] and find_object(after.moment, CLAIM, key) and _has_run(before, key):
+            yield f"{_name_app(min(users))} leaves its data behind in claim {name}."
+
+
+def _group_claim_users(stored: Stored) -> defaultdict[str, set[Subject]]:
+    users = defaultdict(set)
+    for reference in iter_references(stored, CLAIM):
+        # The claim of an ephemeral volume has no field that names it, and goes with its pod.
+        if reference.end.obj and reference.end.path:
+            users[reference.key].add(get_subject(reference.end.obj))
+    return users
+
+
+def _has_run(stored: Stored, claim: str) -> bool:
+    """Check whether a container has started in some pod that has a claim, and may have written."""
+    fields = ("initContainerStatuses", "containerStatuses")
+    return any(
+        status.get("containerID")
+        for pod in stored.list_kind("Pod")
+        if any((one.kind, one.key) == (CLAIM, claim) for one in list_references(pod))
+        for field in fields
+        for status in get(pod, "status", field, default=())
+    )
 
 
 def _iter_lost_access(before: Stored, after: Stored) -> Iterator[str]:

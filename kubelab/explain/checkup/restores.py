@@ -35,14 +35,21 @@ from kubelab.sim.records.reasons import Subject
 
 # Only these kinds are restored. Roles, policies, Secrets and nodes say who may do or use what.
 KINDS = (*TEMPLATES, "Service", "ConfigMap", "Ingress", "HTTPRoute")
-# The fields of a pod that give it credentials or privileges.
+# The fields that give a pod credentials or privileges, or that open an app to others.
 ACCESS_FIELDS = frozenset(
     (
         *("serviceAccountName", "automountServiceAccountToken", "serviceAccountToken"),
         *("secret", "secretRef", "secretKeyRef", "secretName", "imagePullSecrets"),
         *("securityContext", "hostNetwork", "hostPID", "hostIPC", "hostPath"),
+        *("readOnly", "defaultMode", "hostPort", "hostUsers", "runtimeClassName"),
+        # These say from where a Service or a route can be reached, and whether that needs TLS.
+        *("nodePort", "externalIPs", "loadBalancerSourceRanges", "tls"),
     )
 )
+ROUTES = ("Ingress", "HTTPRoute")
+# A route's other fields say what is published, and to whom. Annotations can ask for a login.
+BACKEND_FIELDS = frozenset(("backend", "defaultBackend", "backendRefs"))
+ROUTE_TARGETS = ("rewrite-target", "backend-protocol")
 # A write with more fields than this is restored only as a whole.
 MAX_SINGLE_FIELDS = 3
 
@@ -81,6 +88,7 @@ def _iter_earlier_values(
     if obj is None or owners_of(obj) or uid_of(obj) != uid_of(edits[0].after or Obj()):
         return
     allowed = [one for one in edits if read_field(obj, one.steps) == one.new and _is_harmless(one)]
+    allowed = [one for one in allowed if not _changes_policies(problems.stored, one)]
     allowed = [one for one in allowed if not _has_better_remedy(concern, one)]
     for edit in allowed if len(allowed) <= MAX_SINGLE_FIELDS else ():
         yield _build_restore(problems.stored, obj, [edit], _describe_restore(edit))
@@ -95,7 +103,25 @@ def _is_harmless(edit: Edit) -> bool:
     """Check that an old value can be shown, and that it gives back no access."""
     is_block = isinstance(edit.old, (dict, list))
     inner = [step for path, _ in walk_leaves(edit.old) for step in path] if is_block else []
-    return not edit.is_secret and ACCESS_FIELDS.isdisjoint((*edit.path, *inner))
+    if edit.is_secret or not ACCESS_FIELDS.isdisjoint((*edit.path, *inner)):
+        return False
+    if edit.subject.kind in ROUTES:
+        is_target = str(edit.path[-1]).endswith(ROUTE_TARGETS)
+        return is_target or (edit.new is not None and not BACKEND_FIELDS.isdisjoint(edit.path))
+    return edit.path != ("spec", "type") or edit.old not in ("NodePort", "LoadBalancer")
+
+
+def _changes_policies(stored: Stored, edit: Edit) -> bool:
+    """Check for a label of pods that a NetworkPolicy selects by, in its old or its new value."""
+    if edit.subject.kind not in TEMPLATES or "labels" not in edit.path:
+        return False
+    blocks = (one for one in (edit.old, edit.new) if isinstance(one, dict))
+    keys = {edit.path[-1], *(key for one in blocks for key in one)}
+    return any(
+        "podSelector" in path and (leaf if path[-1] == "key" else path[-1]) in keys
+        for policy in stored.list_kind("NetworkPolicy")
+        for path, leaf in walk_leaves(policy.get("spec"))
+    )
 
 
 def _has_better_remedy(concern: Concern, edit: Edit) -> bool:

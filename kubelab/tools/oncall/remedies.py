@@ -79,6 +79,7 @@ OF_JOB = (
     "batch.kubernetes.io/job-name",
 )
 ORDER = "$setElementOrder/"
+EXCEEDED_QUOTA = "exceeded quota"
 
 
 @display_briefly
@@ -187,7 +188,7 @@ def _search(
                 # A pod fits anywhere without its request, but still needs what it asked for.
                 continue
             remedy = build_remedy(cluster, trial, pod, solution)
-            if remedy is not None and _is_accepted(cluster, pod, trial, solution, remedy):
+            if remedy is not None and _is_accepted(cluster, trial, solution, remedy):
                 remedies.append(remedy)
             if len(remedies) == most:
                 break
@@ -204,6 +205,8 @@ def build_remedy(cluster: ClusterLike, trial: Trial, pod: Obj, solution: Solutio
     wanted = [edit for edit in edits if edit is not None]
     owner = find_template_owner(cluster.moment(), pod)
     unavailable = _find_max_unavailable(trial, owner, changes) if wanted else 0
+    if wanted and not unavailable and _has_no_quota_to_surge(cluster, trial, pod, owner, changes):
+        unavailable = 1
     own = _build_pod_steps(cluster, pod, owner, wanted, unavailable) if wanted else []
     if wanted and not own:
         return None
@@ -324,6 +327,22 @@ def _find_max_unavailable(trial: Trial, owner: Obj | None, changes: tuple[Change
     return needed if is_rolling(owner) and needed > resolve_fenceposts(owner)[1] else 0
 
 
+def _has_no_quota_to_surge(
+    cluster: ClusterLike, trial: Trial, pod: Obj, owner: Obj | None, changes: tuple[Change, ...]
+) -> bool:
+    """Check whether a Deployment would wait for an extra pod, which its quota does not allow."""
+    if not (owner and owner["kind"] == "Deployment" and is_rolling(owner)):
+        return False
+    if resolve_fenceposts(owner)[1] or not cluster.moment().list(
+        "ResourceQuota", namespace_of(pod)
+    ):
+        return False
+    pods = list(filter(inference.is_active, list_workload_pods(cluster.moment(), owner)))
+    # In a rollout that has its extra pod already, that one makes room for the next.
+    is_surging = len(pods) > get_desired_pod_count(owner)
+    return not is_surging and EXCEEDED_QUOTA in _dry_run_pod(cluster, trial, changes)
+
+
 def _build_pod_steps(
     cluster: ClusterLike, pod: Obj, owner: Obj | None, edits: list[Any], max_unavailable: int
 ) -> list[Step]:
@@ -387,9 +406,7 @@ def _strip_order_directives(patch: Any) -> Any:
     )
 
 
-def _is_accepted(
-    cluster: ClusterLike, pod: Obj, trial: Trial, solution: Solution, remedy: Remedy
-) -> bool:
+def _is_accepted(cluster: ClusterLike, trial: Trial, solution: Solution, remedy: Remedy) -> bool:
     """Check whether the API server accepts every step and the resulting pod."""
     if any(
         step.carry_out(cluster, DRY).status >= 400
@@ -399,14 +416,18 @@ def _is_accepted(
         return False
     if not any(change.pod and not change.objects for change in solution.changes):
         return True
-    changed = thaw(strip_server_fields(trial.apply_changes(solution.changes)))
+    error = _dry_run_pod(cluster, trial, solution.changes)
+    # Quotas come last in admission. They already count this pod, and no remedy enlarges it.
+    return not error or EXCEEDED_QUOTA in error
+
+
+def _dry_run_pod(cluster: ClusterLike, trial: Trial, changes: tuple[Change, ...]) -> str:
+    """Return the API server's error for one more pod with some changes, or "" if there is none."""
+    changed = thaw(strip_server_fields(trial.apply_changes(changes)))
     changed["metadata"]["name"] = "kubelab-dry-run"
     if changed["spec"].get("priorityClassName"):
         changed["spec"].pop("priority", None)
         changed["spec"].pop("preemptionPolicy", None)
-    space = namespace_of(pod)
-    for quota in cluster.moment().list("ResourceQuota", space):
-        # The quota already counts this pod, and no remedy increases its requests.
-        cluster.request("DELETE", build_url(resolve_kind("ResourceQuota"), space, name_of(quota)))
-    answer = cluster.request("POST", build_url(resolve_kind("Pod"), space) + DRY, changed)
-    return bool(answer.status < 400)
+    url = build_url(resolve_kind("Pod"), changed["metadata"]["namespace"])
+    answer = cluster.request("POST", url + DRY, changed)
+    return "" if answer.status < 400 else str(answer.message)

@@ -1,11 +1,18 @@
 """The first remedy is what the user most likely meant, and only a tried one is called a fix."""
 
+import json
+
 import pytest
 
 from kubelab import views
+from kubelab.explain.checkup.record import Harm, build_concern
+from kubelab.explain.checkup.restores import iter_restores
 from kubelab.explain.checkup.trials import Verdict, try_change
+from kubelab.explain.health.problems import Problems
+from kubelab.explain.readers.edits import list_edits
 from tests.explain.links.test_bystanders import (
     DISK,
+    admit,
     apply,
     claim,
     deploy,
@@ -126,6 +133,97 @@ def test_a_secret_that_was_taken_away_is_not_given_back():
         deploy("web", container=needs),
     )
     assert c.diagnose("deployment/web").state == "Degraded" and not list_words(c)
+
+
+def run_on(name, script, **options):
+    mounts = [{"name": "a", "mountPath": "/data", **options}]
+    return mount("web", name, container={"volumeMounts": mounts, "command": ["sh", "-c", script]})
+
+
+def publish(path, **metadata):
+    backend = {"service": {"name": "web", "port": {"number": 80}}}
+    paths = [{"path": path, "pathType": "Prefix", "backend": backend}]
+    spec = {"rules": [{"host": "shop.example", "http": {"paths": paths}}]}
+    return apply("networking.k8s.io/v1", "Ingress", "web", metadata=metadata, spec=spec)
+
+
+WRITE, CHECK = "touch /data/x && sleep infinity", "test ! -e /data/corrupt && sleep infinity"
+# In each case the last edit to web has made it fail, and undoing that edit would make it run.
+NOT_RESTORED = {
+    "a claim that another app has now": [
+        f"{claim('old')}; {mount('web', 'old')}",
+        mount("web", "fresh"),
+        mount("other", "old"),
+    ],
+    "an empty claim instead of the one with the data": [
+        f"{claim('empty')}; {claim('data')}; {run_on('empty', CHECK)}",
+        run_on("data", CHECK),
+        "kubectl exec deployment/web -- touch /data/corrupt; kubectl delete pods --all",
+    ],
+    "write access": [
+        f"{claim('data')}; {run_on('data', WRITE)}",
+        run_on("data", WRITE, readOnly=True),
+    ],
+}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("case", NOT_RESTORED)
+def test_no_earlier_value_moves_data_or_gives_access_back(case):
+    c = play(*NOT_RESTORED[case])
+    answer = c.diagnose("deployment/web")
+    assert answer.state != "Healthy"
+    assert not [one.words for one in iter_remedies(answer) if one.target == "deployment/web"]
+
+
+def patch(target, path, value):
+    step = json.dumps([{"op": "add", "path": path, "value": value}])
+    return f"kubectl patch {target} --type=json -p '{step}'"
+
+
+LOGIN = {"nginx.ingress.kubernetes.io/auth-secret": "staff"}
+PORT = "/spec/rules/0/http/paths/0/backend/service/port/number"
+
+
+@pytest.mark.parametrize(
+    ("edit", "is_restored"),
+    [
+        (publish("/public"), False),
+        (publish("/", annotations=LOGIN), False),
+        (patch("ingress/web", PORT, 81), True),
+        (patch("service/web", "/spec/type", "ClusterIP"), False),
+        (patch("service/web", "/spec/ports/0/targetPort", 81), True),
+        (patch("deployment/web", "/spec/template/metadata/labels/trusted", "no"), False),
+        (patch("deployment/web", "/spec/template/metadata/labels/color", "red"), True),
+    ],
+    ids=["path", "login", "backend", "type", "port", "policy's label", "other label"],
+)
+def test_no_earlier_value_opens_an_app_to_others(edit, is_restored):
+    c = fork_settled(nodes=1)
+    expose = "kubectl expose deployment web --port=80 --type=LoadBalancer"
+    policy = admit({"trusted": "yes"}, to="db")
+    c.terminal("; ".join([deploy("web", spec={"replicas": 0}), expose, publish("/"), policy, edit]))
+    problems, subject = Problems(c), list_edits(c)[-1].subject
+    concern = build_concern(problems, Harm.UNREACHABLE, subject, "test", "it cannot be reached")
+    assert bool(list(iter_restores(problems, concern))) == is_restored
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("limit", "app"),
+    [
+        ("pods=1", deploy("web", nodeSelector={"zone": "east"})),
+        ("requests.cpu=7", request(requests={"cpu": "6"})),
+    ],
+    ids=["pods", "cpu"],
+)
+def test_no_quota_holds_up_a_scheduling_remedy(limit, app):
+    c = play(f"kubectl create quota small --hard={limit}", app)
+    remedies = list(iter_remedies(c.diagnose("deployment/web")))
+    assert remedies[0].target == "deployment/web"
+    for remedy in remedies:
+        remedy(fork := c.fork())
+        assert fork.run_until("deployment/web condition=Available", 60), remedy.words
 
 
 def test_no_node_loses_a_label_that_its_pods_need():

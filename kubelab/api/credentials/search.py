@@ -18,6 +18,7 @@ from kubelab.api.formats.manifests import decode_text
 
 # A dump of etcd encodes a Secret, which encodes a kubeconfig, which encodes its key.
 MAX_ENCODINGS = 3
+MIN_DECODED_LENGTH = 20
 BASE64 = "[A-Za-z0-9+/]"
 # What can stand between two lines of one value in YAML, JSON, a script or a comment.
 GAP = r"""[\s"',#>\\]"""
@@ -27,21 +28,30 @@ PEM_KEY = re.compile(
     r"-----BEGIN [A-Z0-9 ]{0,20}PRIVATE KEY(?: BLOCK)?-----"
     rf"(?:{GAP}*+(?:Proc-Type|DEK-Info|Version|Comment): .{{0,200}}+){{0,4}}+"
     # A placeholder such as `...`, or a command that only mentions the first line, is no key.
-    rf"(?={GAP}*+{BASE64}{{16}}|\n *+{BASE64}++(?:$|\x22))((?:{GAP}*+[A-Za-z0-9+/=]++)++)",
+    rf"(?!{GAP}*+(?:REDACTED\b|[Xx]++{GAP}*+-|{BASE64}{{0,63}}+(?:\.\.\.|…)))"
+    # Source code may join the lines with `+`, or begin them with `//`.
+    rf"(?=(?:{GAP}|[+/])*+{BASE64}{{16}}|\n *+{BASE64}++(?:$|\x22))"
+    rf"((?:{GAP}*+[A-Za-z0-9+/=]++)++)",
     re.M,
 )
 PUTTY_KEY = re.compile(rf"Private-Lines: \d+((?:{GAP}*+[A-Za-z0-9+/=]++)++)")
 AWS_KEYS = (
-    re.compile(r"""aws_secret_access_key *= *["']?([^\s"'$<{][^\s"']*)"""),
-    re.compile(r"Secret access key\n+(.+)"),
+    # Code has the same name, as in `aws_secret_access_key=os.environ["KEY"]`.
+    re.compile(r"""aws_secret_access_key *= *["']?([^\s"'$<{][^\s"'(),\[]*+)(?![^\s"'])"""),
+    re.compile(r"Secret access key\n+(.*,[^\s\"']+)"),
 )
 KUBECONFIG = re.compile(r"""kind["']? *: *["']?Config\b|clusters["']? *:""")
-USERS = re.compile(r"""users["']? *:""")
+DOCUMENT_START = re.compile(r"^ *--- *(?:#.*)?$", re.M)
+USERS = re.compile(r"""\busers["']? *:""")
+USER = re.compile(r"""\buser["']? *:""")
 LOGIN = re.compile(
-    r"""(?:token|password|client-key-data)["']? *: *(?:[|>]-?\s+)?["']?([^\s"'$<{][^\s"',}]*)"""
+    r"""(?:token|password|client-key-data|client-secret)["']? *: *"""
+    # A value may be on the next line, but so may the field that follows an empty one.
+    r"""(?:[|>][-+]?\s+|\n *+(?=[^\s:]++$))?["']?([^\s"'$<{][^\s"',}]*)""",
+    re.M,
 )
 # `kubectl config view` prints these in the place of a login.
-PLACEHOLDERS = ("REDACTED", "DATA+OMITTED")
+PLACEHOLDERS = ("REDACTED", "DATA+OMITTED", "null")
 REGISTRY_AUTH = re.compile(rf'"auth" *: *"({BASE64}+)=*"')
 REGISTRY_PASSWORD = re.compile(r'"(?:password|identitytoken|registrytoken)" *: *"([^"$][^"]*)"')
 # Programs wrap base64 after 60 characters or more.
@@ -75,13 +85,17 @@ def _iter_credentials(text: str, encodings: int) -> Iterator[Credential]:
     for encoded in ENCODED.findall(text) if encodings else ():
         decoded = _decode(encoded)
         # Most of these are pictures, hashes and the insides of certificates.
-        if "\ufffd" not in decoded[:100]:
+        # Only the start can tell, because a value without padding runs on into the next word.
+        if "\ufffd" not in decoded[:MIN_DECODED_LENGTH]:
             yield from _iter_credentials(decoded, encodings - 1)
 
 
 def _iter_kubeconfig_logins(text: str) -> Iterator[Credential]:
-    if (users := USERS.search(text)) and KUBECONFIG.search(text):
-        for value in LOGIN.findall(text, users.end()):
+    # A password in a manifest's next object, or in an app's own list of users, is no kubeconfig's.
+    for document in DOCUMENT_START.split(text):
+        users = KUBECONFIG.search(document) and USERS.search(document)
+        user = users and USER.search(document, users.end())
+        for value in LOGIN.findall(document, user.end()) if user else ():
             # An embedded key is found as a key, which shows whether it is a simulated one.
             if value not in PLACEHOLDERS and not PEM_KEY.search(_decode(value)):
                 yield Credential("login", value)

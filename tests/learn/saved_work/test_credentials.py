@@ -15,6 +15,7 @@ import pytest
 
 from kubelab import Cluster, learn, views
 from kubelab.api.credentials.private_files import is_key_data
+from kubelab.api.credentials.search import find_credentials
 from kubelab.learn.grading.assignment import load_assignment
 from kubelab.learn.packs.results import progress
 from kubelab.learn.playground.session import Playground
@@ -280,6 +281,28 @@ def test_a_credential_is_recognized_in_any_layout():
         assert is_key_data("a.yaml", data, known=[other]) == is_refused(credential, layout)
 
 
+@pytest.mark.parametrize("length", range(20, 26))
+def test_a_short_value_is_decoded_whatever_follows_it(length):
+    config = json.dumps({"auths": {"a.io": {"auth": encode(f"ada:{'p' * 20}")}}}).ljust(60 + length)
+    manifest = f"data:\n  .dockerconfigjson: {encode(config)}\nkind: Secret\n"
+    assert find_credentials(manifest) == {("registry login", "p" * 20)}
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        textwrap.indent(KEY, "// "),
+        '\\n" +\n  "'.join(KEY.splitlines()),
+        KUBECONFIG.format(f"\n      {KEY_MARK}"),
+        KUBECONFIG.format(KEY_MARK).replace("token:", "client-secret:"),
+        f"[default]\naws_secret_access_key = {KEY_MARK}\nregion = a\n",
+        f'boto3.client("s3", aws_secret_access_key="{KEY_MARK}")',
+    ],
+)
+def test_a_credential_is_found_in_code_and_in_rarer_fields(text):
+    assert any(KEY_MARK in one.value for one in find_credentials(text))
+
+
 @pytest.mark.parametrize(
     "text",
     [
@@ -290,6 +313,14 @@ def test_a_credential_is_recognized_in_any_layout():
         'grep -- "-----BEGIN PRIVATE KEY-----" tls.key',
         KUBECONFIG.format("REDACTED"),
         KUBECONFIG.format("$TOKEN"),
+        KUBECONFIG.format("null"),
+        KUBECONFIG.format("") + "    username: ada\n",
+        KUBECONFIG.format("$TOKEN") + "---\nkind: Secret\nstringData: {password: made-up}\n",
+        "clusters: [{name: a}]\nusers:\n- name: ada\n  password: made-up\n",
+        *(KEY.replace(KEY_MARK, one) for one in ("REDACTED", "X" * 24, "MIIEvQIBADANBgkqhkiG...")),
+        'boto3.client("s3", aws_secret_access_key=os.environ["KEY"])',
+        'boto3.client(\n    "s3",\n    aws_secret_access_key=secret,\n)',
+        "## Secret access key\n\nFind it in the console, and keep it safe.",
         '{"auths": {"a.example": {}}, "credsStore": "desktop"}',
     ],
 )

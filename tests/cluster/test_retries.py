@@ -74,3 +74,38 @@ def test_a_mount_that_fails_for_good_settles_although_its_secret_changes():
     assert c.settle() and not is_running(c)
     before = c.now
     assert c.settle() and c.now == before
+
+
+CLAIM = {
+    "apiVersion": "v1",
+    "kind": "PersistentVolumeClaim",
+    "metadata": {"name": "db"},
+    "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}},
+}
+CONFIG_MAP = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "db"}}
+MOUNT, _ = NEEDS["volume"]
+OTHER_NEEDS = {
+    "envFrom": ({"envFrom": [{"configMapRef": {"name": "db"}}]}, {}),
+    "configMap": (MOUNT, {"volumes": [{"name": "v", "configMap": {"name": "db"}}]}),
+    "claim": (MOUNT, {"volumes": [{"name": "v", "persistentVolumeClaim": {"claimName": "db"}}]}),
+}
+
+
+@pytest.mark.parametrize("node", ["", "node-1"])
+@pytest.mark.parametrize("need", OTHER_NEEDS)
+def test_a_pod_runs_after_its_config_map_or_claim_is_created(need, node):
+    c, (container, spec) = fork_settled(nodes=1), OTHER_NEEDS[need]
+    spec = {"containers": [{"name": "app", "image": "nginx", **container}], **spec}
+    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "app"}}
+    c.apply(pod | {"spec": spec | {"nodeName": node}})
+    c.run(200, quick=True)
+    assert c.settle() and not is_running(c)
+    if need == "claim":
+        # A pod that bypasses the scheduler needs a volume that is bound without it.
+        volume = {"capacity": {"storage": "1Gi"}, "hostPath": {"path": "/db"}}
+        volume |= {"accessModes": ["ReadWriteOnce"]}
+        c.apply(CLAIM | {"kind": "PersistentVolume", "spec": volume})
+        c.apply(CLAIM | {"spec": CLAIM["spec"] | {"storageClassName": ""}})
+    else:
+        c.apply(CONFIG_MAP)
+    assert c.settle() and is_running(c)

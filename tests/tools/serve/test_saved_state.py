@@ -9,6 +9,7 @@ import pytest
 from kubelab import Cluster
 from kubelab.cli.background import old_pickles
 from kubelab.cli.background.home import Home
+from kubelab.cli.background.process import BackgroundProcess
 from kubelab.cli.background.state import StateFolder
 from kubelab.sim.host import storage
 from kubelab.tools.standins import Workstation
@@ -132,3 +133,19 @@ def test_a_newer_file_is_protected_and_a_damaged_one_is_set_aside(home):
     assert newer.exists()
     with pytest.raises(CommandError, match="upgrade kubelab"):
         state.check_writable(newer)
+
+
+def test_a_command_that_waits_does_not_hold_up_saving(home):
+    process = BackgroundProcess(home)
+    workstation, state = process.workstation, process.workstation.state
+    state.load()
+    local = workstation.clusters["kubelab"]
+    local.power_on()
+    local.cluster.settle()
+    local.cluster.kubectl("create configmap late")
+    process.next_save, answers = 0, iter([False, True])
+    with process.lock:
+        assert workstation.wait_until(local.cluster, lambda: next(answers), 60)
+    workstation.close()
+    reopened, _ = load(home)
+    assert "late" in start(reopened).kubectl("get configmaps")

@@ -56,8 +56,7 @@ def show_fork(live: LiveView, twin: View) -> None:
 def keep_work(live: LiveView) -> None:
     """Keep the fork that is displayed, if the user has worked in it."""
     fork = live.view.owner.cluster
-    # A task's fork says that it keeps only the files, which it shares with the task.
-    if fork is live.root.cluster or live.root.task_pane or not _has_work(fork):
+    if fork is live.root.cluster or not _has_work(fork):
         return
     kept = _get_kept(live)
     if fork not in kept:

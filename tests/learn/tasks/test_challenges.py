@@ -190,6 +190,21 @@ def test_work_on_a_fork_does_not_count(task):
     assert task.view.innermost.cluster is task.cluster
 
 
+def test_a_fork_with_work_can_be_reopened_and_sees_the_latest_files(task):
+    page = Page(task.view)
+    task.on_command({"do": "test"})
+    page.ask("type", kind="feed", text=f"{SCALE}; echo old > note")
+    page.ask("leave")
+    page.ask("type", kind="feed", text="echo new > note")
+    [fork] = page.head["forks"]
+    page.ask("return", index=fork["index"])
+    page.ask(
+        "type", kind="feed", text="kubectl get deploy web -o jsonpath={.spec.replicas}; cat note"
+    )
+    assert (page.head["mode"], page.head["console"]["output"]) == ("fork", "3new")
+    assert task.journal.folder.read()["note"] == "new\n" and not task.check()
+
+
 def test_results_stay_during_a_look_and_go_with_a_change(task):
     task.check()
     task.journal.type("feed", "kubectl describe deployment web")

@@ -21,6 +21,7 @@ from kubelab.views.core.controls import pod_edits
 from kubelab.views.core.controls.control import Control, apply_manifest, make_choice, make_menu
 from kubelab.views.core.controls.dispatch import show_action
 from kubelab.views.core.controls.objects import add_prefix
+from kubelab.views.core.controls.remedies import preview_remedy
 from kubelab.views.core.drawing.picture import STACK_BELOW
 from kubelab.views.core.drawing.workload_colors import get_workload_colors
 from kubelab.views.core.view import View
@@ -402,7 +403,12 @@ def _build_actions(data: Frame) -> list[Control]:
     again = Control("again", "Decide again", title="Where would it go now?", apply=decide_again)
     if data["fix"] and data["fix"]["command"]:
         commands = list_fix_commands(data["fix"]["command"])
-        return [button("fix", "Make this change", run=commands), again]
+
+        def preview(view: View, _: str) -> None:
+            preview_remedy(view, commands, button="fix", then=then)
+
+        hint = data["fix"]["command"]
+        return [button("fix", "Try this change", apply=preview, hint=hint, then=None), again]
     return [replace(again, style="link", at=corner) if data["changed_nodes"] else again]
 
 

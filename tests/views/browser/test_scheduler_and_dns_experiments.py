@@ -71,6 +71,8 @@ def test_drag_the_requests_until_the_winner_changes_and_nothing_fits(schedule):
     assert get_node(bench) is None
     assert "Smallest change" in bench.drawn
     bench.use("fix")
+    assert bench.sentence.startswith("Preview: ") and get_node(bench) is None
+    bench.use("apply")
     assert get_node(bench)
 
 

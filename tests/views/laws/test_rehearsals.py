@@ -173,9 +173,13 @@ def test_a_remedy(case, seed, monkeypatch):
     page = Page(views.scheduler(cluster))
     page.finish()
     fix, before = page.live.view.frame["fix"], count_nodes(cluster)
-    assert page.use("fix") == ""
+    pods = read_pods(cluster)
+    for _ in range(2):
+        assert page.use("fix") == "" and page.head["preview"] and read_pods(cluster) == pods
+    promised = read_pods(page.live.view.cluster)
+    assert page.use("apply") == "" and not page.head["preview"]
     page.finish()
-    assert read_pods(cluster) == read_pods(forks[fix["command"]].fork)
+    assert read_pods(cluster) == read_pods(forks[fix["command"]].fork) == promised
     assert all(pod["spec"].get("nodeName") for pod in cluster.list("Pod", "default"))
     loss = "is left with 0 Ready pods" if case == "broken rollout" else "undoes the spread"
     assert (loss in fix["text"]) == (count_nodes(cluster) < before), fix

@@ -134,6 +134,8 @@ def test_the_smallest_change_works_and_a_smaller_one_does_not():
     assert "request 500m cpu instead of 2" in drawn_text(view, "fix")
     assert view.use("cpu", "501").frame["winner"] is None
     view.use("reset").use("fix")
+    assert view.cluster.get("pod/report")["status"]["phase"] == "Pending"
+    view.use("apply")
     assert view.cluster.get("pod/report")["status"]["phase"] == "Running"
 
 

@@ -49,8 +49,6 @@ EARLIER_REQUEST = "That line sent no request for this view, which still shows th
 TOO_EARLY = "The cluster needs more time for this. Press End, and try again."
 FOLLOWED = "This view follows a real cluster, which kubelab never changes."
 NO_UNDO = "This change cannot be undone."
-# These controls make a change that kubelab has proposed or previewed.
-PROPOSALS = ("apply", "fix")
 
 
 def is_exercise(cluster: ClusterLike) -> bool:
@@ -64,7 +62,7 @@ def list_controls(view: View, frame: dict[str, Any] | None = None) -> list[Contr
     kind = view.kind
     if remedy := remedies.get_previewed_remedy(view):
         # The others would act on a cluster that lacks what the picture shows.
-        own = [remedies.build_apply_button(remedy), *list_mend_controls(view)]
+        own = [*list_mend_controls(view), *remedies.list_preview_controls(remedy)]
         return [*own, *view.outermost.list_shared_controls(view)]
     frame = frame or (view.inner if view.inner and view.inner.is_preview else view).frame
     if view.by == SWEEP:
@@ -265,7 +263,7 @@ def run_control(
     `has_player` says whether the page shows Step and End. It is None for a call from Python.
     """
     commands = control.build_commands(value)
-    view = choose_target(view, where, needs_undo=control.name in PROPOSALS)
+    view = choose_target(view, where, needs_undo=control.name == "apply")
     if not commands:
         if control.type == "form":
             view.alert = "Nothing was changed, because these values are already set."

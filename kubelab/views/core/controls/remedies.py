@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
@@ -24,22 +24,36 @@ class PreviewedRemedy(NamedTuple):
 
     commands: tuple[str, ...]
     last_change: Event | None
+    button: str
+    then: Callable[[View, int], object] | None
 
 
-def preview_remedy(view: View, commands: Sequence[str], failed_request: int = 0) -> None:
+def preview_remedy(
+    view: View,
+    commands: Sequence[str],
+    failed_request: int = 0,
+    *,
+    button: str = "",
+    then: Callable[[View, int], object] | None = None,
+) -> None:
     """Show the ending that some commands would have.
 
     If the story was about a request that failed in the event `failed_request`, repeat that request.
+    `button` names the control that opens the preview, unless that control stays beside Apply.
+    `then` moves the view after the commands, both in the preview and after Apply.
     """
     tab = view.open_tab
-    rehearsal = rehearse(tab.cluster, commands)
+    source = tab.cluster.fork(tab.cursor.event) if tab.is_past else tab.cluster
+    rehearsal = rehearse(source, commands)
     # One request that happens to succeed must not cover an ending at which something is broken.
     if failed_request and not rehearsal.describe_ending().is_failure:
         _repeat_request(rehearsal.fork, failed_request)
     twin = tab.copy_for(rehearsal.fork)
     twin.follows_story, twin.is_tab = tab.follows_story, False
     twin.is_preview, twin.previewed_commands = True, "\n".join(commands)
-    twin.remedy = PreviewedRemedy(tuple(commands), _find_last_change(tab.cluster))
+    twin.remedy = PreviewedRemedy(tuple(commands), _find_last_change(tab.cluster), button, then)
+    if then:
+        then(twin, rehearsal.start)
     twin.player.pass_to_present(None, was_over=False)
     tab.show_inside(twin)
 
@@ -57,8 +71,13 @@ def end_outdated_preview(shown: View) -> None:
         shown.owner.end_preview()
 
 
-def build_apply_button(remedy: PreviewedRemedy) -> Control:
-    return Control("apply", "Apply", run=remedy.commands, style="primary", place="status")
+def list_preview_controls(remedy: PreviewedRemedy) -> list[Control]:
+    apply = Control(
+        "apply", "Apply", run=remedy.commands, then=remedy.then, style="primary", place="status"
+    )
+    # The second click of a double click finds the preview open.
+    again = Control(remedy.button, "", apply=lambda *_: None, place="unlisted")
+    return [apply, again] if remedy.button else [apply]
 
 
 def _find_last_change(cluster: ClusterLike) -> Event | None:

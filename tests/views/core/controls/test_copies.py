@@ -83,12 +83,29 @@ def test_a_change_in_another_tab_ends_the_preview_of_a_remedy(c, page):
 
 
 @pytest.mark.slow
-def test_apply_asks_first_where_there_is_no_undo(c, page, monkeypatch):
-    preview_remedy(page)
-    monkeypatch.setattr(c.history, "is_served", True)
-    assert "cannot be undone" in page.use("apply") and page.head["preview"]
-    assert get_selector(c) == "wbe"
-    assert page.use("apply", where="now") == "" and get_selector(c) == "web"
+@pytest.mark.native
+def test_apply_asks_first_where_there_is_no_undo(c, page):
+    with c.serve():
+        preview_remedy(page)
+        assert "cannot be undone" in page.use("apply") and page.head["preview"]
+        assert get_selector(c) == "wbe"
+        assert page.use("apply", where="now") == "" and get_selector(c) == "web"
+
+
+@pytest.mark.slow
+def test_the_schedulers_remedy_is_previewed_from_an_earlier_step(c, page):
+    enter(page, "kubectl set resources deployment web --requests=cpu=40; settle")
+    page.select("tab", "scheduler")
+    page.finish()
+    ending = page.head["sentence"]["what"]
+    enter(page, "kubectl scale deployment web --replicas=0")
+    page.finish()
+    assert any(page.ask("back") and page.head["sentence"]["what"] == ending for _ in range(10))
+    assert page.head["mode"] == "past" and page.use("fix") == ""
+    assert page.head["sentence"]["text"].startswith("Preview: The scheduler has bound web-")
+    assert "the past" in page.use("apply") and page.use("apply", where="copy") == ""
+    specs = [one.fork().get("deployment/web")["spec"] for one in (page.live.view.cluster, c)]
+    assert [one["replicas"] for one in specs] == [1, 0]
 
 
 def test_forks_do_not_nest_and_those_with_work_can_be_reopened(c, page):

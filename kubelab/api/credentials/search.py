@@ -38,6 +38,11 @@ PUTTY_KEY = re.compile(rf"Private-Lines: \d+((?:{GAP}*+[A-Za-z0-9+/=]++)++)")
 AWS_KEYS = (
     # Code has the same name, as in `aws_secret_access_key=os.environ["KEY"]`.
     re.compile(r"""aws_secret_access_key *= *["']?([^\s"'$<{][^\s"'(),\[]*+)(?![^\s"'])"""),
+    # Manifests often give this variable a made-up value, so only one of a real key's form counts.
+    re.compile(
+        rf"""AWS_SECRET_ACCESS_KEY[\s"',:=]++(?:value[\s"':]++)?({BASE64}{{40}})"""
+        rf"(?<!EXAMPLEKEY)(?!{BASE64})"
+    ),
     re.compile(r"Secret access key\n+(.*,[^\s\"']+)"),
 )
 KUBECONFIG = re.compile(r"""kind["']? *: *["']?Config\b|clusters["']? *:""")

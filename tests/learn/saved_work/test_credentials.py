@@ -297,6 +297,8 @@ def test_a_short_value_is_decoded_whatever_follows_it(length):
         KUBECONFIG.format(KEY_MARK).replace("token:", "client-secret:"),
         f"[default]\naws_secret_access_key = {KEY_MARK}\nregion = a\n",
         f'boto3.client("s3", aws_secret_access_key="{KEY_MARK}")',
+        f"export AWS_SECRET_ACCESS_KEY={KEY_MARK.ljust(40, 'a')}",
+        f"env:\n- name: AWS_SECRET_ACCESS_KEY\n  value: '{KEY_MARK.ljust(40, 'a')}'\n",
     ],
 )
 def test_a_credential_is_found_in_code_and_in_rarer_fields(text):
@@ -320,6 +322,8 @@ def test_a_credential_is_found_in_code_and_in_rarer_fields(text):
         *(KEY.replace(KEY_MARK, one) for one in ("REDACTED", "X" * 24, "MIIEvQIBADANBgkqhkiG...")),
         'boto3.client("s3", aws_secret_access_key=os.environ["KEY"])',
         'boto3.client(\n    "s3",\n    aws_secret_access_key=secret,\n)',
+        "AWS_SECRET_ACCESS_KEY: made-up",
+        f"AWS_SECRET_ACCESS_KEY={'EXAMPLEKEY'.rjust(40, 'a')}",
         "## Secret access key\n\nFind it in the console, and keep it safe.",
         '{"auths": {"a.example": {}}, "credsStore": "desktop"}',
     ],

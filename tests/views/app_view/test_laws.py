@@ -10,6 +10,7 @@ from itertools import combinations
 import pytest
 
 from kubelab import views
+from kubelab.explain.checkup.slowness import SLOWDOWN
 from kubelab.views.app_view.view import draw_graph
 from tests.support.tiers import mark_others
 from tests.views.app_view import apps
@@ -81,11 +82,15 @@ def test_a_red_arrow_fails_in_a_fork(seed, fault):
 
 @pytest.mark.parametrize(("seed", "fault"), CASES)
 def test_only_the_harmed_workload_is_marked(seed, fault):
-    _, _, victim, answer = run_case(seed, fault)
+    c, _, victim, answer = run_case(seed, fault)
+    usual = apps.start_app(seed)[0].load.stats().p50
     marked = {get_name(one.subject) for one in answer.graph.boxes if one.mark}
     origins = {get_name(one.target) for one in answer.graph.arrows if one.is_origin}
     if fault in ("none", "node"):
         assert not marked
+    elif fault == "cpu" and c.load.stats(last=3).p50 < SLOWDOWN * usual:
+        # In a long chain of calls, one slow app is too little for a finding.
+        assert not marked | origins
     elif fault == "host":
         assert origins == {"elsewhere"}
     else:

@@ -164,3 +164,13 @@ def test_names_stay_text():
     c.run(15)
     html = c.diagnose()._repr_html_()
     assert "InvalidImageName" in read_texts(html) and "<script>" not in html
+
+
+@pytest.mark.slow
+def test_an_unanswered_question_marks_no_cause():
+    bench = views.dashboard(fork_settled(nodes=2)).select("question", "kubelet/crash")
+    question = bench.innermost.cluster
+    question.kubectl("run typo --image=ngnix")
+    question.run(30)
+    graph = bench.select("tab", "app").innermost.frame["graph"]
+    assert graph.findings and not any(one.mark for one in graph.boxes)

@@ -5,6 +5,7 @@ import yaml
 
 from kubelab import ApiError, KubectlError
 from kubelab.explain.story import get_story
+from tests.explain.edits import test_blame
 from tests.explain.links import slips
 from tests.explain.links.bystanders import add_bystanders, observe
 from tests.support.tiers import mark_others
@@ -67,3 +68,21 @@ def test_a_fix_mends_the_app_and_spares_the_bystanders(name, mode):
         fork.run(150)
         assert observe(fork, names) == before, command
         assert not (is_fix and slips.find_failure(fork, slip.app)), command
+
+
+EDITS = [(name, count) for count in (0, 3) for name in test_blame.HARMFUL]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("name", "count"), mark_others(EDITS, "sweep", keep=1))
+def test_a_fix_for_an_edit_mends_the_app_and_spares_the_bystanders(name, count):
+    c = test_blame.start()
+    names = add_bystanders(c, "web", "settings")
+    test_blame.apply_edits(c, test_blame.HARMFUL[name], *test_blame.HARMLESS[:count], seconds=40)
+    before, remedies = observe(c, names), list(iter_remedies(c.diagnose("deployment/web")))
+    assert remedies and not test_blame.is_healthy(c)
+    for remedy in remedies:
+        remedy(fork := c.fork())
+        fork.run(60)
+        assert test_blame.is_healthy(fork), remedy.words
+        assert observe(fork, names) == before, remedy.words

@@ -107,6 +107,16 @@ def find_restore(
     return None
 
 
+def find_objection(cluster: ClusterLike, mend: Mend, concerns: Sequence[Concern]) -> str:
+    """Try a remedy that the user has opened, and return why it must not be applied, if at all."""
+    targets = [one for one in _list_parts(concerns) if mend.target in one.about]
+    goal = _FindingsGo(cluster, targets, concerns, MAX_RESTORE_WAITS)
+    trial = _try_on(cluster, mend, goal, MAX_UNASKED_EVENTS)
+    if trial.verdict is not Verdict.HARMFUL:
+        return ""
+    return trial.losses[0] if trial.losses else "A request that works now fails."
+
+
 def _try_on(cluster: ClusterLike, mend: Mend, goal: _FindingsGo, max_events: int) -> Trial:
     change = partial(run_commands, commands=mend.commands)
     spared = [mend.target] if mend.target and mend.is_scaling else []

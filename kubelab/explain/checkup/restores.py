@@ -62,9 +62,7 @@ def has_past(problems: Problems) -> bool:
 
 def iter_restores(problems: Problems, concern: Concern) -> Iterator[Mend]:
     """Yield the changes that would undo what has happened to the objects of a finding."""
-    root = concern.problem.root if concern.problem else None
-    is_refusal = concern.harm is Harm.DENIED or (root and root.reason == Reason.DENIED)
-    if is_refusal or concern.harm is Harm.FAULT or (root and (root.is_fault or root.setting)):
+    if _may_be_meant(concern):
         return
     stored = problems.stored
     objects = filter(None, (find_subject(stored.moment, one) for one in sorted(concern.about)))
@@ -76,6 +74,37 @@ def iter_restores(problems: Problems, concern: Concern) -> Iterator[Mend]:
             yield from _iter_earlier_volumes(stored, claim)
 
 
+def find_edit_restore(stored: Stored, concern: Concern, edit: Edit) -> Mend | None:
+    """Return the untried way back from the one edit that a finding follows from, if it has one."""
+    obj = _find_edited(stored, edit)
+    if obj is None or _may_be_meant(concern) or not _can_restore(stored, concern, obj, edit):
+        return None
+    return _build_restore(stored, obj, [edit], _describe_restore(edit))
+
+
+def _may_be_meant(concern: Concern) -> bool:
+    """Check for a refusal, a fault or a setting, none of which an app's edit should undo."""
+    root = concern.problem.root if concern.problem else None
+    if concern.harm in (Harm.DENIED, Harm.FAULT):
+        return True
+    return root is not None and bool(root.reason == Reason.DENIED or root.is_fault or root.setting)
+
+
+def _find_edited(stored: Stored, edit: Edit) -> Obj | None:
+    """Return the object whose field an edit has changed, if it is still the user's to change."""
+    if not edit.path or edit.subject.kind not in KINDS:
+        return None
+    obj = find_subject(stored.moment, edit.subject)
+    is_same = obj is not None and uid_of(obj) == uid_of(edit.after or Obj())
+    return obj if obj and is_same and not owners_of(obj) else None
+
+
+def _can_restore(stored: Stored, concern: Concern, obj: Obj, edit: Edit) -> bool:
+    if read_field(obj, edit.steps) != edit.new or _has_better_remedy(concern, edit):
+        return False
+    return _is_harmless(edit) and not _changes_policies(stored, edit)
+
+
 def _iter_earlier_values(
     problems: Problems, concern: Concern, subjects: set[Subject]
 ) -> Iterator[Mend]:
@@ -84,12 +113,10 @@ def _iter_earlier_values(
     edits = [one for one in edits if one.subject in subjects and one.subject.kind in KINDS]
     edits = [one for one in edits if not one.is_restart]
     edits = [one for one in edits if one.path and one.event == edits[-1].event]
-    obj = find_subject(problems.stored.moment, edits[0].subject) if edits else None
-    if obj is None or owners_of(obj) or uid_of(obj) != uid_of(edits[0].after or Obj()):
+    obj = _find_edited(problems.stored, edits[0]) if edits else None
+    if obj is None:
         return
-    allowed = [one for one in edits if read_field(obj, one.steps) == one.new and _is_harmless(one)]
-    allowed = [one for one in allowed if not _changes_policies(problems.stored, one)]
-    allowed = [one for one in allowed if not _has_better_remedy(concern, one)]
+    allowed = [one for one in edits if _can_restore(problems.stored, concern, obj, one)]
     for edit in allowed if len(allowed) <= MAX_SINGLE_FIELDS else ():
         yield _build_restore(problems.stored, obj, [edit], _describe_restore(edit))
     # The position of an item depends on the others that have come or gone.

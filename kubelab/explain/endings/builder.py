@@ -183,6 +183,7 @@ class EndingBuilder:
             ending = ending._replace(miss=miss, mends=self._try_mends(story, miss, ending.concerns))
         ending = ending._replace(standing=standing.choose_standing(story, ending))
         ending = add_edits(story, ending)
+        ending = ending._replace(restore=remedies.find_restore(story, ending))
         return ending._replace(has_remedy=self._try_remedy(cluster, ending))
 
     def _probe(self, story: Comparison, new_faults: list[Problem], *, is_repair: bool) -> Clients:

@@ -306,6 +306,7 @@ class Ending(NamedTuple):
         miss: The broken link behind the headline. A task's endings have none.
         mends: The remedies for that link, if it is likely to be a slip.
         edits: What the action has changed. A task's endings have none.
+        restore: The untried way back from the one edit that a harm follows from.
         suspects: What has changed since a harmed app last worked. A task's endings have none.
         node_scaling: Why the node groups stay as they are. A task's endings do not say.
         concerns: What the checkup finds now, whatever the action was. A task's endings have none.
@@ -334,6 +335,7 @@ class Ending(NamedTuple):
     node_scaling: NodeScaling | None = None
     edits: tuple[Edit, ...] = ()
     suspects: Suspects | None = None
+    restore: Mend | None = None
     concerns: tuple[Concern, ...] = ()
     standing: tuple[Standing, ...] = ()
 

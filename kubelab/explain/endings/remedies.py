@@ -3,11 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from functools import partial
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import get
 from kubelab.api.rest import build_url
 from kubelab.explain import forks
+from kubelab.explain.checkup.blame import suspects
+from kubelab.explain.checkup.losses import group_ready_pods
+from kubelab.explain.checkup.record import find_app
+from kubelab.explain.checkup.restores import find_edit_restore
+from kubelab.explain.checkup.trials import Verdict, read_stored, try_change
+from kubelab.explain.endings.comparison import Comparison
+from kubelab.explain.endings.record import Ending
+from kubelab.explain.health.links.mends import Mend
 from kubelab.explain.health.problems import Problem, Problems
 from kubelab.explain.records.holds import find_subject
 from kubelab.sim.records.reason_names import Reason
@@ -16,6 +25,18 @@ from kubelab.sim.records.reasons import Subject
 # The fork is checked after each of these times. Together they outlast a Lease and a resync.
 CHECK_SECONDS = (2, 4, 12, 12)
 MERGE_PATCH = {"Content-Type": "application/merge-patch+json"}
+
+
+def find_restore(story: Comparison, ending: Ending) -> Mend | None:
+    """Return the way back, if a harm follows from a single edit. It is tried when it is opened."""
+    changes = ending.suspects
+    if changes is None or changes.symptom is None:
+        return None
+    if changes.verdict not in (suspects.Verdict.ONLY_CHANGE, suspects.Verdict.BLAMED):
+        return None
+    app, stored = changes.symptom.subject, story.now.problems.stored
+    concern = next((one for one in ending.concerns if one.key.app == app), None)
+    return find_edit_restore(stored, concern, changes.edits[0]) if concern else None
 
 
 def is_helpful(cluster: ClusterLike, problem: Problem) -> bool:
@@ -27,14 +48,22 @@ def is_helpful(cluster: ClusterLike, problem: Problem) -> bool:
         return False
     if link.reason not in REPAIRS and Problems(cluster).find_outage():
         return False
-    twin, limit = forks.fork_disposable(cluster), len(cluster.trace) + forks.MAX_EVENTS
-    try:
+
+    def apply(twin: ClusterLike) -> None:
         REMEDIES[link.reason](twin, link, problem.subject)
-    except (TimeoutError, ValueError):
-        # Another fault is in the way, such as a node without power.
-        return False
+
+    stored = read_stored(cluster)
+    # A repair takes nothing, but may show that pods which were reported as Ready are not.
+    is_repair = link.reason in REPAIRS
+    spared = list(group_ready_pods(stored)) if is_repair else [find_app(stored, problem.subject)]
+    goal = partial(_ends, problem, len(cluster.trace) + forks.MAX_EVENTS)
+    return try_change(cluster, apply, goal, spared=spared).verdict is Verdict.FIX
+
+
+def _ends(problem: Problem, last_event: int, twin: ClusterLike) -> bool:
+    """Run a fork until a problem stops being a lasting one, which needs no whole rollout."""
     for seconds in CHECK_SECONDS:
-        is_spent = twin.run_until(lambda _: len(twin.trace) >= limit, seconds)
+        is_spent = twin.run_until(lambda _: len(twin.trace) >= last_event, seconds)
         remaining = Problems(twin).find(problem.subject)
         if remaining is None or remaining.reason == Reason.MISSING or not remaining.is_lasting:
             return True

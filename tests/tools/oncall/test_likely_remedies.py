@@ -10,6 +10,7 @@ from kubelab.explain.checkup.restores import iter_restores
 from kubelab.explain.checkup.trials import Verdict, try_change
 from kubelab.explain.health.problems import Problems
 from kubelab.explain.readers.edits import list_edits
+from kubelab.views.core.controls.control import Refused
 from tests.explain.links.test_bystanders import (
     DISK,
     admit,
@@ -174,6 +175,36 @@ def test_no_earlier_value_moves_data_or_gives_access_back(case):
     answer = c.diagnose("deployment/web")
     assert answer.state != "Healthy"
     assert not [one.words for one in iter_remedies(answer) if one.target == "deployment/web"]
+
+
+def list_buttons(view):
+    return [one["label"] for one in view.state()["head"]["controls"].get("picture", ())]
+
+
+@pytest.mark.slow
+def test_an_ending_offers_the_value_from_before_the_change():
+    c = play(deploy("web"), "kubectl set image deployment/web app=nginx:no-such-tag")
+    view = views.architecture(c).end()
+    assert "Change it back" in list_buttons(view)
+    assert not view.use("mend").inner.chapters[-1].is_failure
+    assert c.diagnose("deployment/web").state == "Degraded"
+    view.use("apply").end()
+    assert c.diagnose("deployment/web").state == "Healthy"
+
+
+@pytest.mark.slow
+def test_an_ending_gives_no_access_back():
+    view = views.architecture(play(*NOT_RESTORED["write access"])).end()
+    assert "readOnly" in view.state()["picture"].svg()
+    assert "Change it back" not in list_buttons(view)
+
+
+@pytest.mark.slow
+def test_a_way_back_is_refused_once_its_fork_shows_harm():
+    both = f"{claim('old')}; {mount('web', 'old')}; {mount('other', 'old')}"
+    view = views.architecture(play(both, mount("web", "fresh"))).end()
+    with pytest.raises(Refused, match="Deployment web shares claim old with Deployment other"):
+        view.use("mend")
 
 
 def patch(target, path, value):

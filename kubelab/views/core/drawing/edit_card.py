@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from kubelab.api.objects import key_of
 from kubelab.explain.checkup.blame.suspects import Suspects
 from kubelab.explain.checkup.blame.wording import EVIDENCE
+from kubelab.explain.health.links.mends import Mend, describe_mends
 from kubelab.explain.readers.edited_fields import Item
 from kubelab.explain.readers.edits import Edit, Origin
 from kubelab.explain.records.holds import name_subject
@@ -27,12 +28,15 @@ FIND = "Find the change"
 ABSENT = "(not set)"
 
 
-def build_edit_card(suspects: Suspects, *, can_search: bool) -> Card:
+def build_edit_card(suspects: Suspects, *, can_search: bool, restore: Mend | None = None) -> Card:
     """Return the card of one change as YAML, or of several with one line each."""
     edits, offers = suspects.edits, list[Offer]()
     if can_search:
         text = "This leaves each change out in a fork, and sees whether the problem stays away."
         offers.append(Offer(FIND, text if edits[1:] else text.replace("each", "the"), ""))
+    elif restore:
+        text = EVIDENCE.get(suspects.verdict) or describe_mends([restore])
+        offers.append(Offer(restore.label, text, EVIDENCE.get(suspects.verdict, "")))
     elif evidence := EVIDENCE.get(suspects.verdict):
         offers.append(Offer("", evidence, ""))
     places = dict.fromkeys(map(name_place, edits))

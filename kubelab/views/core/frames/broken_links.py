@@ -8,13 +8,14 @@ from kubelab.api.helpers.links.record import Grade
 from kubelab.explain.chapters.chapter import ENDING, STATE, STEP, Chapter
 from kubelab.explain.checkup.blame.suspects import Suspects, Verdict
 from kubelab.explain.checkup.blame.wording import is_linked
+from kubelab.explain.checkup.remedies import find_objection
 from kubelab.explain.endings.own_edits import run_search
 from kubelab.explain.endings.record import Ending
 from kubelab.explain.endings.wording import describe_standing
 from kubelab.explain.health.links.mends import Mend
 from kubelab.explain.health.links.wording import is_told, write_sentence
 from kubelab.explain.story import get_story
-from kubelab.views.core.controls.control import Control
+from kubelab.views.core.controls.control import Control, Refused
 from kubelab.views.core.controls.remedies import preview_remedy
 from kubelab.views.core.drawing.broken_link import MENDS, build_link_card, draw_card, is_drawn
 from kubelab.views.core.drawing.edit_card import FIND, build_edit_card
@@ -96,6 +97,12 @@ def _can_search(view: View, suspects: Suspects) -> bool:
     return suspects.verdict is Verdict.UNTESTED and view.is_present and not view.is_preview
 
 
+def _get_restore(view: View, ending: Ending) -> Mend | None:
+    # A component's view has advice of its own, such as the scheduler's.
+    is_offered = view.kind.component is None and view.is_present and not view.is_preview
+    return ending.restore if is_offered else None
+
+
 def describe_broken_link(view: View, headline: str) -> str:
     """Return the sentence with both values, unless a view's own headline already has them."""
     ending = find_link_ending(view)
@@ -107,7 +114,8 @@ def add_broken_link(view: View, picture: Picture) -> None:
     if (ending := find_drawn_ending(view)) is None:
         return
     if suspects := _get_drawn_change(view, ending):
-        draw_card(picture, build_edit_card(suspects, can_search=_can_search(view, suspects)))
+        can_search, restore = _can_search(view, suspects), _get_restore(view, ending)
+        draw_card(picture, build_edit_card(suspects, can_search=can_search, restore=restore))
     elif ending.miss and is_drawn(ending.miss):
         # The remedy of a second slip waits until that of the first has been applied.
         mends = () if view.is_preview else ending.mends
@@ -119,6 +127,8 @@ def list_mend_controls(view: View) -> list[Control]:
     if ending is None or view.cluster.followed:
         return []
     if suspects := _get_drawn_change(view, ending):
+        if restore := _get_restore(view, ending):
+            return [_build_restore_button(ending, restore)]
         return [_build_search_button(suspects)] if _can_search(view, suspects) else []
     if not (ending.miss and is_drawn(ending.miss)):
         return []
@@ -133,6 +143,18 @@ def list_mend_controls(view: View) -> list[Control]:
 
     rows = zip(("mend", "other-mend"), MENDS, ending.mends, strict=False)
     return [build_button(*row) for row in rows if row[2].commands]
+
+
+def _build_restore_button(ending: Ending, restore: Mend) -> Control:
+    request = ending.change.request if ending.change.is_failed_request else 0
+
+    def preview(shown: View, _: str) -> None:
+        if objection := find_objection(shown.cluster, restore, ending.concerns):
+            raise Refused(f"In a fork, changing it back did harm. {objection}")
+        preview_remedy(shown, restore.commands, request)
+
+    hint = "\n".join(restore.commands)
+    return Control("mend", restore.label, apply=preview, hint=hint, at=(MENDS[0], 0, 0))
 
 
 def _build_search_button(suspects: Suspects) -> Control:

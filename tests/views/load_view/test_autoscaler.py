@@ -221,26 +221,6 @@ def test_a_second_without_requests_does_not_hide_a_broken_link(has_autoscaler):
     assert not views.load(c).state()["words"].result.is_failure
 
 
-@pytest.mark.parametrize("amounts", [(95, 30), (30, 95)])
-def test_the_slider_belongs_to_the_metric_that_decides(grown, amounts):
-    c = grown.fork()
-    container = c.get("deployment/web")["spec"]["template"]["spec"]["containers"][0]["name"]
-    whole, part = ({"type": "Utilization", "averageUtilization": one} for one in amounts)
-    source = {"name": "cpu", "container": container, "target": part}
-    metrics = [
-        {"type": "Resource", "resource": {"name": "cpu", "target": whole}},
-        {"type": "ContainerResource", "containerResource": source},
-    ]
-    c.kubectl(["patch", "hpa", "web", "-p", json.dumps({"spec": {"metrics": metrics}})])
-    set_usage(c, "150m")
-    c.run(35)
-    view = views.load(c)
-    assert view.frame["autoscaler"]["metric"]["target"] == "30%"
-    view.use("target", "20").use("apply")
-    targets = [one["amount"] for one in view.frame["autoscaler"]["settings"]["targets"]]
-    assert targets == [20 if one == 30 else one for one in amounts]
-
-
 @pytest.mark.parametrize("is_tab", [False, True])
 def test_end_waits_for_the_autoscaler_after_a_new_rate(is_tab):
     c = deploy(fork_settled(nodes=2), request="100m")

@@ -1,11 +1,12 @@
 """What a client sends to log in to a database, what the server replies, and database URLs.
 
 Upstream: the connection URLs of libpq, MySQL, MongoDB and Redis. Not simulated: TLS, and all
-options but MongoDB's `authSource`.
+options but libpq's `user` and `password` and MongoDB's `authSource`.
 """
 
 from __future__ import annotations
 
+import re
 from typing import NamedTuple
 from urllib.parse import parse_qs, unquote, urlsplit
 
@@ -22,6 +23,8 @@ SCHEMES = {
     "mongodb": ("mongo", 27017, ""),
     "redis": ("redis", 6379, ""),
 }
+# libpq and JDBC also take a login from the options, in which an `@` ends no password.
+LOGIN_OPTIONS = re.compile(r"[?;&]\w{0,20}(?:user|pass|pwd)\w{0,20}=.*", re.IGNORECASE | re.DOTALL)
 
 
 class Login(NamedTuple):
@@ -95,25 +98,38 @@ def parse_database_url(url: str) -> DatabaseUrl | None:
         return None
     protocol, port, user = SCHEMES[match[1]]
     parts = urlsplit(url)
-    if "@" in parts.path + parts.query + parts.fragment:
+    if "@" in "".join(urlsplit(LOGIN_OPTIONS.sub("", url))[2:]):
         raise ValueError("a character of the password is not percent-encoded")
     user, database = unquote(parts.username or "") or user, unquote(parts.path.strip("/"))
+    password, options = unquote(parts.password or ""), parse_qs(parts.query)
     if protocol == "postgres":
+        user, password = options.get("user", [user])[-1], options.get("password", [password])[-1]
         database = database or user
     elif protocol == "mongo":
         # MongoDB looks for the user in this database.
-        database = parse_qs(parts.query).get("authSource", [database])[0]
-    request = AppLogin(Login(user, unquote(parts.password or ""), database), protocol)
+        database = options.get("authSource", [database])[0]
+    request = AppLogin(Login(user, password, database), protocol)
     return DatabaseUrl(parts.hostname or "localhost", parts.port or port, request, hide_login(url))
 
 
+def remove_login(text: str) -> str:
+    """Return what follows a URL's scheme without a login, whether before the host or in options."""
+    return LOGIN_OPTIONS.sub("", text).rpartition("@")[2]
+
+
 def hide_login(url: str) -> str:
-    """Return a database's URL without its user, password and options, and any other unchanged."""
-    if not DATABASE_URL.match(url):
+    """Return a URL without its user and password, and a database's also without its options."""
+    scheme, separator, rest = url.partition("://")
+    if not separator:
         return url
-    scheme, _, rest = url.partition("://")
-    address, slash, database = rest.rpartition("@")[2].partition("?")[0].partition("/")
-    return f"{scheme}://{address.removesuffix(':')}{slash}{database}"
+    if not DATABASE_URL.match(url):
+        # The path of an ordinary URL may have an `@` too.
+        has_login = re.match(r"[^/?]*@|[^/?:]*:(?!\d*(?:[/?]|$)).*@", rest)
+        return f"{scheme}://{remove_login(rest) if has_login else LOGIN_OPTIONS.sub('', rest)}"
+    address, slash, database = remove_login(rest).partition("?")[0].partition("/")
+    # If the host is missing, the password stands where the port would.
+    address = re.sub(r":(?!\d+(?:,|$)).*", "", address)
+    return f"{scheme}://{address}{slash}{database}"
 
 
 def record_refused_login(process: Process, result: LoginResult) -> None:

@@ -24,6 +24,8 @@ def read_sentence(view):
     ("text", "address"),
     [
         ("postgres://app:p@ss/w#rd@db:5432/shop", ("db", 5432)),
+        ("jdbc:postgresql://db/x?user=app&password=p@ssword", ("db", 0)),
+        ("jdbc:sqlserver://db:1433;password=p@ssword", ("db", 1433)),
         ("jdbc:mysql://DB.shop:3306/x", ("db.shop", 3306)),
         ("http://api/a?next=http://other", ("api", 80)),
         ("a:9092,b:9092", ("a", 9092)),

@@ -12,6 +12,7 @@ from kubelab.explain.health.problems import Problems
 from kubelab.explain.past import find_object
 from kubelab.node.kubelet.pod.env import expand_variables
 from kubelab.node.kubelet.volume.contents import decode_data
+from kubelab.node.programs.logins import remove_login
 from kubelab.node.runtime import images
 from kubelab.node.runtime.custom_images.description import PLACEHOLDER
 from kubelab.node.runtime.custom_images.image import CustomImage
@@ -42,7 +43,7 @@ class Mention(NamedTuple):
 def parse_address(text: str) -> tuple[str, int]:
     """Return the host and the port of a URL or of `HOST:PORT`, without any credentials."""
     scheme, _, rest = text.strip().partition("://") if "://" in text else ("", "", text.strip())
-    match = ADDRESS.fullmatch(rest.rpartition("@")[2])
+    match = ADDRESS.fullmatch(remove_login(rest))
     if match is None or match[1].isdigit():
         return "", 0
     return match[1].lower(), int(match[2] or WEB_PORTS.get(scheme, 0))

@@ -5,6 +5,7 @@ import pytest
 from kubelab import Cluster
 from kubelab.explain.checkup.findings import run_checkup
 from kubelab.explain.health.problems import Problems
+from kubelab.node.programs.logins import hide_login
 from kubelab.node.runtime.custom_images import description
 from kubelab.node.runtime.custom_images.image import ImageError
 from tests.support.tiers import mark_others
@@ -121,6 +122,8 @@ def test_a_refused_login_is_traced_to_the_disk_and_mended(lab, server):
             ("postgres --env POSTGRES_PASSWORD=a", "postgresql://postgres:a%0A@db", "a newline"),
             ("postgres --env POSTGRES_PASSWORD=a", "postgres://app:a@db", "has no user app"),
             ("postgres --env POSTGRES_PASSWORD=a", "postgres://:a@db/shop", "no database shop"),
+            ("postgres --env POSTGRES_PASSWORD=a@b", "postgres://db?password=a@b", ""),
+            ("postgres --env POSTGRES_PASSWORD=a", "postgres://db?user=x&password=a", "no user x"),
             ("mariadb --env MARIADB_ROOT_PASSWORD=a", "mysql://root:a@db", ""),
             ("mongo", "mongodb://db/shop", ""),
             ("mongo --env MONGO_INITDB_ROOT_PASSWORD=a", "mongodb://db/shop", "sends none"),
@@ -257,3 +260,20 @@ def test_mistakes_in_calls_and_commands_are_named(text, problem):
 
 def test_an_older_description_keeps_its_digest():
     assert description.load(serving("tcp://db:1")).digest.startswith("sha256:8f2a23029949bc5b")
+
+
+@pytest.mark.parametrize(
+    ("url", "shown"),
+    [
+        ("postgres://app:p@ss/w?rd@db:5432/shop?sslmode=off", "postgres://db:5432/shop"),
+        ("postgres://db/shop?user=app&password=p@ssword", "postgres://db/shop"),
+        ("postgres://app:password", "postgres://app"),
+        ("mongodb://app:password@a:1,b:2/shop", "mongodb://a:1,b:2/shop"),
+        ("jdbc:postgresql://db/shop?password=p@ssword", "jdbc:postgresql://db/shop"),
+        ("rediss://:pass/word@cache:6380", "rediss://cache:6380"),
+        ("http://app:password@api/a?page=2", "http://api/a?page=2"),
+        ("http://api:80/@ada?page=2", "http://api:80/@ada?page=2"),
+    ],
+)
+def test_a_failed_call_is_told_without_its_password(url, shown):
+    assert hide_login(url) == shown

@@ -149,6 +149,9 @@ def explain_error(
         fault = LoginFault.ALTERED_PASSWORD
     elif wanted.passwords.get(user) == login.password and user in wanted.variables:
         return LoginResult((), error, LoginFault.IGNORED_PASSWORD, user, wanted.variables[user])
+    elif is_on_disk and wanted.passwords.get(user) != password:
+        fault = LoginFault.FIRST_PASSWORD
     else:
-        fault = LoginFault.FIRST_PASSWORD if is_on_disk else LoginFault.WRONG_PASSWORD
+        # The server agrees with its variables, so the disk is not to blame.
+        fault = LoginFault.WRONG_PASSWORD
     return LoginResult((), error, fault, user)

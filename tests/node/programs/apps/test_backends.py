@@ -277,3 +277,13 @@ def test_an_older_description_keeps_its_digest():
 )
 def test_a_failed_call_is_told_without_its_password(url, shown):
     assert hide_login(url) == shown
+
+
+@pytest.mark.slow
+def test_the_disk_is_blamed_only_if_it_differs_from_the_servers_variable(lab):
+    c = start(lab.c, serving("postgres://postgres:other@db/postgres"))
+    assert lab.get("api").status == 502
+    assert "expects the password that it was started with" in list_findings(c)[0]
+    rotate(c)
+    assert lab.get("api").status == 502
+    assert "expects the password that its disk was created with" in list_findings(c)[0]

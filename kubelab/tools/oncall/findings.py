@@ -129,13 +129,13 @@ def list_findings(cluster: ClusterLike, namespace: str = "") -> Answer:
     notes.append("To test an object and get its fixes, name it.")
     causes = [one.problem for one in wrong if one.problem]
     is_inferred = facts is not None or any(one.root.is_inferred for one in causes)
-    # A policy may be meant to cut a workload off, so a failed test alone is no problem.
+    # A policy may be meant to cut a workload off, so a call that is only named is no problem.
     all_clear = f"No problems found in {place}."
     if graph.doubts:
         all_clear = f"No status in {place} shows a problem, but not every call gets through:"
     answer = Overview(
         f"namespace/{namespace}" if namespace else "cluster",
-        "Degraded" if wrong else "Healthy",
+        "Degraded" if wrong or graph.has_failing_program else "Healthy",
         says if wrong else all_clear,
         tuple(map(_describe, wrong)) or graph.doubts,
         sure=LIKELY if is_inferred or not wrong else CERTAIN,

@@ -63,7 +63,9 @@ def test_an_app_that_exits_at_its_start_shows_what_it_waits_for():
     c.kubectl("delete pod -l app=api")
     c.run(25)
     assert "--> db: refused" in list_calls(c)
-    assert "Deployment db is scaled to 0" in c.diagnose().text()
+    answer = c.diagnose()
+    assert "Deployment db is scaled to 0" in answer.text()
+    assert "api" not in [one.title for one in answer.graph.boxes if one.mark]
 
 
 @pytest.mark.slow
@@ -96,6 +98,12 @@ def test_a_dotted_arrow_fails_only_if_its_own_workload_is_cut_off():
     ]
     assert "worker cannot connect to cache, which its REDIS_HOST names" in c.diagnose().text()
     assert len(c.trace) == events
+    assert c.diagnose().state == "Healthy"
+    call = {"url": "redis://cache", "every": "2s", "required": False}
+    c.add_image("poller", {"calls": [call]})
+    c.kubectl("create deployment poller --image=poller:1")
+    c.run(10)
+    assert c.diagnose().state == "Degraded"
 
 
 @pytest.mark.slow

@@ -96,7 +96,8 @@ class _Builder:
         doubts = self._mark_logins(locked_out, namespace)
         doubts += self._test_connections(namespace) if can_test else []
         if self.can_mark:
-            mark_boxes(self.boxes, self.concerns, {client for client, *_ in locked_out})
+            cut_off = {one.source for one in self.arrows.values() if one.is_own and one.failure}
+            mark_boxes(self.boxes, self.concerns, {client for client, *_ in locked_out}, cut_off)
         # A name without a Service is drawn only once it is known to matter.
         arrows = [
             one
@@ -205,6 +206,8 @@ class _Builder:
             self._link(source, target, was_sent=len(targets) == 1 or target in servers)
             if not is_inside or target in self.boxes.routes:
                 continue
+            if is_own and (arrow := self.arrows.get((source, target))):
+                self.arrows[source, target] = arrow._replace(is_own=True)
             if call.detail.get("protocol", "TCP") == "TCP":
                 port = call.detail.get("port") or parse_address(call.detail.get("url", ""))[1]
                 self.tests[source, target] = host, port or 80

@@ -14,14 +14,23 @@ from kubelab.sim.records.reasons import Subject
 WORDS = {Harm.LOST_DATA: "data problem", Harm.DENIED: "forbidden"}
 
 
-def mark_boxes(boxes: Boxes, concerns: Iterable[Concern], locked_out: Collection[Subject]) -> None:
+def mark_boxes(
+    boxes: Boxes,
+    concerns: Iterable[Concern],
+    locked_out: Collection[Subject],
+    cut_off: Collection[Subject],
+) -> None:
     """Give each box the words for the worst finding whose cause it holds.
 
-    The cause of a refused login lies on the arrow from an app that is `locked_out`.
+    The cause of a refused login lies on the arrow from an app that is `locked_out`. An app that is
+    `cut_off` has a call that fails, so its own box need not be why it exits with code 1.
     """
     for concern in concerns:
+        exit_code = concern.problem.root.values.get("exit_code") if concern.problem else None
         for cause, key in _iter_causes(concern):
             if key.harm is Harm.DENIED and key.app in locked_out:
+                break
+            if exit_code == 1 and find_app(boxes.stored, cause) in cut_off:
                 break
             homes = boxes.homes.get(cause) or boxes.homes.get(find_app(boxes.stored, cause), [])
             for box in (boxes.boxes[one] for one in homes):

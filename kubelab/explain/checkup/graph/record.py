@@ -40,6 +40,7 @@ class Arrow(NamedTuple):
         was_sent: Whether requests were recorded. Otherwise the target is only named.
         failure: A few words, if a load's requests or a test connection fail along it.
         is_origin: Whether the failure begins here, and is not only passed on.
+        is_own: Whether the source's program has made the call, and not a command typed in its pod.
     """
 
     source: Subject
@@ -48,6 +49,7 @@ class Arrow(NamedTuple):
     was_sent: bool = False
     failure: str = ""
     is_origin: bool = False
+    is_own: bool = False
 
 
 class AppGraph(NamedTuple):
@@ -66,6 +68,11 @@ class AppGraph(NamedTuple):
     doubts: tuple[str, ...] = ()
     omitted: int = 0
     has_load: bool = False
+
+    @property
+    def has_failing_program(self) -> bool:
+        """Whether a call that an app really makes fails, which no policy can have intended."""
+        return any(one.is_own and one.failure for one in self.arrows)
 
     def keep(self, subjects: Collection[Subject]) -> AppGraph:
         """Return the part of the graph that has only some boxes."""

@@ -1,5 +1,7 @@
 """The first steps with an app of one's own work alike from Python, kubectl and the terminal."""
 
+import json
+
 import pytest
 
 from kubelab import ApiError, KubectlError, views
@@ -73,3 +75,15 @@ def test_a_load_reaches_the_host_of_an_ingress(tmp_path):
     c.run(10)
     ending = views.architecture(c).end().chapters[-1]
     assert "requests to shop.example.com" in f"{ending.title} {ending.why}"
+
+
+@pytest.mark.slow
+def test_a_dump_without_endpoint_slices_has_no_false_outage():
+    c = fork_settled(nodes=2)
+    for name, image in (("web", "nginx"), ("typo", "ngnix")):
+        c.kubectl(f"create deployment {name} --image={image}")
+        c.kubectl(f"expose deployment {name} --port=80")
+    c.run(30)
+    copy = type(c).from_dump(json.loads(c.kubectl("get all,nodes -A -o json")))
+    reasons = copy.diagnose().reasons
+    assert reasons and all("typo" in one for one in reasons)

@@ -165,12 +165,25 @@ class Stored:
     @cached_property
     def served(self) -> set[str]:
         """The keys of the Services that have a ready endpoint."""
-        return {
-            f"{namespace_of(obj)}/{labels_of(obj).get('kubernetes.io/service-name')}"
+        slices = [
+            (f"{namespace_of(obj)}/{labels_of(obj).get('kubernetes.io/service-name')}", obj)
             for obj in self.list_kind("EndpointSlice")
+        ]
+        served = {
+            key
+            for key, obj in slices
             for row in obj.get("endpoints") or ()
             if get(row, "conditions", "ready") is not False
         }
+        imported = self.cluster.imported if self.cluster else None
+        if imported and not imported.facts.read.get("EndpointSlice"):
+            # `kubectl get all` leaves them out, and the copy has its own only once it has run.
+            known = {key for key, _ in slices}
+            for service in self.list_kind("Service"):
+                if key_of(service) not in known and get(service, "spec", "selector"):
+                    if any(is_ready(one) and is_active(one) for one in self.list_pods(service)):
+                        served.add(key_of(service))
+        return served
 
     def list_owned(self, owner: Obj) -> list[Obj]:
         return self._owned.get(uid_of(owner), [])

@@ -87,3 +87,15 @@ def test_a_dump_without_endpoint_slices_has_no_false_outage():
     copy = type(c).from_dump(json.loads(c.kubectl("get all,nodes -A -o json")))
     reasons = copy.diagnose().reasons
     assert reasons and all("typo" in one for one in reasons)
+
+
+@pytest.mark.slow
+def test_a_rollout_of_a_database_without_a_claim_is_not_called_harmless():
+    c = fork_settled(nodes=2)
+    c.kubectl("create deployment db --image=redis:7")
+    mount = {"name": "redis", "volumeMounts": [{"name": "data", "mountPath": "/data"}]}
+    pod = {"containers": [mount], "volumes": [{"name": "data", "emptyDir": {}}]}
+    c.kubectl(["patch", "deployment/db", "-p", json.dumps({"spec": {"template": {"spec": pod}}})])
+    c.run(20)
+    upgrade = c.what_if(lambda fork: fork.kubectl("set image deployment/db redis=redis:8"), 20)
+    assert "Pods that lose their emptyDir data: default/db-" in upgrade.text()

@@ -70,7 +70,7 @@ class Outcome(NamedTuple):
     waiting: tuple[PendingPods, ...]
     blocked: tuple[BlockedEviction, ...]
     unreplaced: tuple[UnreplacedPods, ...]
-    # Evicted pods that lost the data in their emptyDir volumes.
+    # Evicted or replaced pods that lost the data in their emptyDir volumes.
     emptied: tuple[str, ...]
     # Pods that have no owner and are therefore not recreated.
     lost: tuple[str, ...]
@@ -365,6 +365,13 @@ def compare_clusters(cluster: ClusterLike, twin: ClusterLike, begun: int, first:
     remaining = [pod for pod in after if pod is not None and not is_terminating(pod)]
     stay = {uid_of(pod) for pod in remaining}
     emptied = [key_of(pod) for pod in evicted if uid_of(pod) not in stay and _has_empty_dir(pod)]
+    if pods.moved:
+        replaced = (
+            key_of(pod)
+            for uid, pod in changed.pods.before.items()
+            if uid not in changed.pods.after and uid in baseline.pods.after and _has_empty_dir(pod)
+        )
+        emptied = list(dict.fromkeys((*emptied, *replaced)))
     waiting, undecided = _explain_pending(twin, pods.waiting)
     change = unknowns.ChangeEffects(bool(pods.moved), bool(waiting), bool(evicted), changed.silent)
     last_ns = max((ns for times in pods.moved.values() for ns in times), default=begun)

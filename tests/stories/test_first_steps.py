@@ -5,7 +5,7 @@ import json
 import pytest
 
 from kubelab import ApiError, KubectlError, views
-from kubelab.addons.ingress import nginx
+from kubelab.addons.ingress import gateway, nginx
 from tests.support.boots import fork_settled
 
 SETTINGS = "{apiVersion: v1, kind: ConfigMap, metadata: {name: %s}}"
@@ -99,3 +99,35 @@ def test_a_rollout_of_a_database_without_a_claim_is_not_called_harmless():
     c.run(20)
     upgrade = c.what_if(lambda fork: fork.kubectl("set image deployment/db redis=redis:8"), 20)
     assert "Pods that lose their emptyDir data: default/db-" in upgrade.text()
+
+
+@pytest.mark.slow
+def test_a_load_reaches_the_host_of_an_http_route():
+    c = fork_settled(nodes=2)
+    c.apply(gateway.MANIFEST)
+    c.kubectl("create deployment web --image=nginx")
+    c.kubectl("expose deployment web --port=80")
+    c.run(20)
+    head = {"apiVersion": "gateway.networking.k8s.io/v1", "metadata": {"name": "site"}}
+    listeners = [{"name": "http", "port": 80, "protocol": "HTTP"}]
+    route = {
+        "parentRefs": [{"name": "site"}],
+        "hostnames": ["shop.example.com"],
+        "rules": [{"backendRefs": [{"name": "web", "port": 80}]}],
+    }
+    c.apply(
+        head | {"kind": "Gateway", "spec": {"gatewayClassName": "nginx", "listeners": listeners}}
+    )
+    c.apply(head | {"kind": "HTTPRoute", "spec": route})
+    c.run(30)
+    c.load.start("http://shop.example.com/", rps=10)
+    c.run(5)
+    assert c.load.stats().requests > 20 and not c.load.stats().errors
+    assert [(one.target.kind, one.was_sent) for one in c.diagnose().graph.arrows] == [
+        ("Deployment", True),
+        ("HTTPRoute", True),
+    ]
+    c.kubectl("scale deployment web --replicas=0")
+    c.run(10)
+    reason = c.diagnose().reasons[0]
+    assert "requests to shop.example.com fail" in reason and "web is scaled to 0" in reason

@@ -184,3 +184,11 @@ def test_an_unanswered_question_marks_no_cause():
     question.run(30)
     graph = bench.select("tab", "app").innermost.frame["graph"]
     assert graph.findings and not any(one.mark for one in graph.boxes)
+
+
+def test_a_server_keeps_its_arrows_if_an_option_resembles_another_command():
+    c = fork_settled(nodes=1)
+    c.add_image("api", backends.serving("http://ledger/") | {"commands": {"worker": []}})
+    c.kubectl("create deployment api --image=api:1 -- gunicorn --workers=4")
+    c.run(10)
+    assert "..> ledger: lookup fails" in list_calls(c)

@@ -91,7 +91,7 @@ def _runs_command(container: Obj, image: CustomImage | None) -> bool:
     """Check whether a container runs one of a description's other commands, and not its server."""
     line = " ".join(map(str, (*(container.get("command") or ()), *(container.get("args") or ()))))
     commands = image.description.commands if image and image.description else ()
-    return any(all(word in line for word in one.words) for one in commands)
+    return any(one.matches(re.split(r"[\s;&|]+", line)) for one in commands)
 
 
 def _list_urls(image: CustomImage | None) -> list[str]:

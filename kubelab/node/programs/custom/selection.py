@@ -168,8 +168,7 @@ def _find_command(process: Process, argv: tuple[str, ...]) -> Program | None:
     assert process.custom is not None and process.custom.description is not None
     description = process.custom.description
     for command in description.commands:
-        words = map(invocation.basename, argv)
-        if all(invocation.basename(word) in words for word in command.words):
+        if command.matches(argv):
             return CommandProgram(description, command, _get_tag(process))
     return None
 

@@ -14,7 +14,7 @@ import difflib
 import os
 import posixpath
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import NamedTuple
 
@@ -90,6 +90,11 @@ class DescribedCommand(NamedTuple):
 
     words: tuple[str, ...]
     calls: tuple[OwnCall, ...]
+
+    def matches(self, argv: Iterable[str]) -> bool:
+        """Check whether a command line has these words in their order, apart from any folders."""
+        names = (word.rpartition("/")[2] for word in argv)
+        return all(word.rpartition("/")[2] in names for word in self.words)
 
 
 class Route(NamedTuple):

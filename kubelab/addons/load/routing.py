@@ -127,6 +127,7 @@ class RouteTarget(NamedTuple):
         is_lookup_unanswered: Whether the `dns` error is a lack of replies, for which clients wait.
         is_port_closed: Whether the `refused` error means that nothing listens there.
         unknown_name: The name that the client's resolver has found no address for.
+        unserved: The Service of which a proxy knows no endpoint, as `namespace/name`.
     """
 
     path: NetworkPath
@@ -146,6 +147,7 @@ class RouteTarget(NamedTuple):
     is_lookup_unanswered: bool = False
     is_port_closed: bool = False
     unknown_name: str = ""
+    unserved: str = ""
 
     @property
     def pod(self) -> str:
@@ -609,9 +611,10 @@ class Router:
                     for place in proxy.get_endpoints(backend)
                     for p in self._find_paths(client, *place)
                 ]
-                why = f"Service {backend.namespace}/{backend.service} has no ready endpoints"
+                service = f"{backend.namespace}/{backend.service}"
+                why = f"Service {service} has no ready endpoints"
                 group = [self._get_target(path, sent) for path in paths] or [
-                    build_error_target(503, why)
+                    build_error_target(503, why)._replace(unserved=service)
                 ]
             targets += group
             weights += [backend.weight / len(group)] * len(group)

@@ -71,6 +71,7 @@ class FailureOrigin(NamedTuple):
         is_indirect: Whether a server made the connection, and not the load's client.
         refused_by: The pod that was not listening on the port, if that is the reason.
         lookup: The client and the name that does not exist, if that is the reason.
+        unserved: The Service of which a proxy knows no endpoint, if that is the reason.
     """
 
     reason: str
@@ -78,6 +79,7 @@ class FailureOrigin(NamedTuple):
     is_indirect: bool
     refused_by: str = ""
     lookup: tuple[str, str] | None = None
+    unserved: str = ""
 
 
 class TracedRequest(NamedTuple):
@@ -283,7 +285,8 @@ def _get_origin(result: RequestResult) -> FailureOrigin:
     pod = next((one.pod for one in result.targets[-1:] if one.is_port_closed), "")
     lookups = [(one.edge[0], one.unknown_name) for one in result.targets[-1:] if one.unknown_name]
     reason, is_indirect = result.root_reason or result.reason, len(result.targets) > 1
-    return FailureOrigin(reason, address, is_indirect, pod, next(iter(lookups), None))
+    unserved = result.targets[-1].unserved if result.targets else ""
+    return FailureOrigin(reason, address, is_indirect, pod, next(iter(lookups), None), unserved)
 
 
 def _get_first_failure(time: float, latency: float, result: RequestResult) -> FailureKind:

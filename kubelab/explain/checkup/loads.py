@@ -51,7 +51,8 @@ def iter_failing_loads(problems: Problems) -> Iterator[Concern]:
         origin = origins.most_common(1)[0][0]
         share = max(origins.total() / max(requests[service, name], 1), 0.01)
         symptom = f"{share:.0%} of the requests to {name} fail"
-        failed_at = Subject("Service", find_service(moment, origin.address, 0)[0])
+        key = origin.unserved or find_service(moment, origin.address, 0)[0]
+        failed_at = Subject("Service", key)
         about = [one for end in (service, failed_at) if end for one in _list_ends(problems, end)]
         about += list(_iter_routes(problems, hosts[service, name]))
         root = find_root(problems, origin) or overloads[service, name]
@@ -103,7 +104,7 @@ def find_root(problems: Problems, origin: FailureOrigin) -> Concern | None:
     stored = problems.stored
     if origin.lookup and (problem := _find_unnamed_service(problems, *origin.lookup)):
         return build_from_problem(problems, problem)._replace(statement=explain(problem))
-    key, _ = find_service(stored.moment, origin.address, 0)
+    key = origin.unserved or find_service(stored.moment, origin.address, 0)[0]
     service = find_subject(stored.moment, Subject("Service", key)) if key else None
     if service is None:
         return None

@@ -257,6 +257,7 @@ def resolve_call(
             for one in call.servers
         )
         destination = destination._replace(key=f"{destination.key} {call.servers}", servers=servers)
+    call = call._replace(url=logins.hide_login(call.url))
     return call, destination._replace(is_from_app=True) if target.app else destination
 
 

@@ -287,3 +287,13 @@ def test_the_disk_is_blamed_only_if_it_differs_from_the_servers_variable(lab):
     rotate(c)
     assert lab.get("api").status == 502
     assert "expects the password that its disk was created with" in list_findings(c)[0]
+
+
+def test_a_loads_failures_have_no_password_of_an_http_call(lab):
+    lab.c.add_image("api", serving("http://app:hunter2@ledger/"))
+    lab.c.kubectl("run api --image=api:1 --port=80 --expose")
+    lab.c.run(10)
+    lab.c.load.start("http://api/", rps=10)
+    lab.c.run(3)
+    text = repr(lab.c.load.stats().failures)
+    assert "call to http://ledger/ failed" in text and "hunter2" not in text

@@ -133,12 +133,13 @@ def format_magics() -> str:
     shell = InteractiveShell.instance()
     kubelab.load_ipython_extension(shell)
     assert shell.magics_manager is not None
-    return "\n".join(
-        _format_section(f"`{prefix}{name}`", inspect.getdoc(magic) or "")
-        for kind, prefix in (("line", "%"), ("cell", "%%"))
-        for name, magic in shell.magics_manager.magics[kind].items()
-        if getattr(magic, "__module__", "").startswith("kubelab")
-    )
+    # A magic that works on both a line and a cell has one help for the two.
+    names: dict[str, list[str]] = {}
+    for kind, prefix in (("line", "%"), ("cell", "%%")):
+        for name, magic in shell.magics_manager.magics[kind].items():
+            if getattr(magic, "__module__", "").startswith("kubelab"):
+                names.setdefault(inspect.getdoc(magic) or "", []).append(f"`{prefix}{name}`")
+    return "\n".join(_format_section(" and ".join(each), text) for text, each in names.items())
 
 
 def format_images() -> str:

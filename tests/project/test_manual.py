@@ -39,7 +39,7 @@ def test_search_finds_the_generated_references(built):
     methods = {name for name in dir(Cluster) if callable(getattr(Cluster, name))}
     offered = {name for name in dir(Cluster(nodes=1)) if not name.startswith("_")}
     assert (methods & offered) | set(views.__all__) <= titles
-    assert {"kubelab serve", "kubelab practice", "%kubectl", "%%manifest"} <= titles
+    assert {"kubelab serve", "kubelab practice", "%kubectl and %%kubectl", "%%manifest"} <= titles
     assert not [entry for entry in entries if entry["location"].startswith("teaching/answers")]
 
 

@@ -5,7 +5,7 @@ No symbolic link is followed, and no file is replaced or deleted until its text 
 A private key that another program has put there is neither read nor replaced, so that it reaches
 no record. One that the task has written is known by the marker's digests.
 
-See also: `docs/reference/limits.md`.
+See also: `docs/reference/student-work.md`.
 """
 
 from __future__ import annotations

@@ -18,6 +18,7 @@ from kubelab.explain.records.holds import find_subject, name_subject
 from kubelab.explain.state_log import get_log
 from kubelab.node.kubelet.volume.claims import CLAIM, VOLUME
 from kubelab.node.kubelet.volume.uses import VolumeUse, identify_replica
+from kubelab.node.runtime.filesystem.base_images import DOCUMENT_ROOTS
 from kubelab.node.runtime.filesystem.disk import NETWORK_PREFIX, Listing
 from kubelab.sim.records.reasons import Subject
 
@@ -79,10 +80,15 @@ class MountHistory:
             # A return to an earlier volume is a repair, and leaves the later one behind on purpose.
             if old in current or event >= since or not _runs_same_program(pod, use):
                 continue
+            if location in earlier and earlier[location][1].created == use.created:
+                # Pods that were created together each have their own node's directory.
+                continue
             if location and location.place != old.place and self._began_with_files(location, since):
                 # The data was copied there beforehand, or the volume has data of its own.
                 continue
             mounts = self._list_mounts(pod, container)
+            if _is_served_now(use, mounts):
+                continue
             files = _select(self.log.find_last(old.place, self.end), old.folder, location, old)
             if files and not self._is_used_elsewhere(old, mounts):
                 return Loss(pod, use, files, mounts)
@@ -112,6 +118,14 @@ def _resolve(mounts: list[VolumeUse], path: str) -> Location | None:
         return None
     use = max(above, key=lambda one: len(one.path))
     return Location(use.place, f"{use.sub_path}{path[len(use.path) :]}".strip("/"))
+
+
+def _is_served_now(old: VolumeUse, mounts: list[VolumeUse]) -> bool:
+    """Check for a volume that has moved to its web server's document root, which is a repair."""
+    root = DOCUMENT_ROOTS.get(_get_program(old.image))
+    return root not in (None, old.path) and any(
+        (one.place, one.path) == (old.place, root) for one in mounts
+    )
 
 
 def _is_within(path: str, folder: str) -> bool:

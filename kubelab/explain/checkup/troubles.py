@@ -64,7 +64,7 @@ def build_from_problem(problems: Problems, problem: Problem) -> Concern:
     """Return the finding for a problem, with the broken link behind it."""
     reason = problem.root_cause.reason
     # A readiness or startup probe is meant to fail while its program starts.
-    is_starting = "is_early" in problem.root.values
+    is_starting = "is_early" in problem.root.values or _has_just_started(problems, problem.root)
     return build_concern(
         problems,
         Harm.UNREACHABLE if problem.subject.kind == "Service" else Harm.DOWN,
@@ -99,6 +99,19 @@ def iter_dead_routes(problems: Problems) -> Iterator[Concern]:
                     problem=build_problem(subject, Reason.DEAD_ROUTE, text),
                     miss=find_route_miss(problems, obj),
                 )
+
+
+def _has_just_started(problems: Problems, root: Problem) -> bool:
+    """Check for a new container, whose program may have come up since the last probe failed."""
+    if root.reason != Reason.PROBE_FAILS or root.values.get("probe") == "liveness":
+        return False
+    pod = find_subject(problems.stored.moment, root.subject)
+    for status in get(pod, "status", "containerStatuses", default=()):
+        since = get(status, "state", "running", "startedAt")
+        if since and status["name"] == root.values.get("container") and not status["restartCount"]:
+            age_ns = problems.stored.now_ns - parse_timestamp(since)
+            return age_ns <= STUCK_AFTER_NS + SECOND and not _is_at_rest(problems)
+    return False
 
 
 def _is_at_rest(problems: Problems) -> bool:

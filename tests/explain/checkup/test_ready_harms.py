@@ -2,7 +2,7 @@
 
 import pytest
 
-from kubelab import Cluster, views
+from kubelab import DEMO_SHOP, Cluster, views
 from kubelab.addons.ingress import nginx
 from kubelab.explain.checkup.findings import list_keys, run_checkup
 from kubelab.explain.checkup.record import Harm
@@ -206,3 +206,45 @@ def test_the_scheduler_view_names_a_rule_without_effect(name, sentence):
     (pod,) = [one for one in c.list("Pod") if one["metadata"]["name"].startswith("mailer")]
     view = views.scheduler(c, pod["metadata"]["name"])
     assert f"The anti-affinity has no effect: {sentence}" in " ".join(str(view).split())
+
+
+def test_a_restart_of_the_demo_shop_has_only_quiet_findings():
+    c = fork_settled(nodes=2)
+    c.apply(DEMO_SHOP)
+    c.settle()
+    c.kubectl("rollout restart deployment")
+    for _ in range(6):
+        c.run(2)
+        assert [one.text for one in list_findings(c)] == []
+
+
+WRITERS = """
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {
+  replicas: 2, selector: {matchLabels: {app: web}}, template: {metadata: {labels: {app: web}},
+  spec: {
+    volumes: [{name: pages, hostPath: {path: /srv/pages}}],
+    initContainers: [{name: write, image: busybox, command: [sh, -c, "echo hi > /out/index.html"],
+                      volumeMounts: [{name: pages, mountPath: /out}]}],
+    containers: [{name: web, image: nginx, volumeMounts: [{name: pages, mountPath: /www}]}]}}}}
+"""
+
+
+def test_a_pod_has_not_lost_the_files_of_its_sibling_on_another_node():
+    c = fork_settled(nodes=2)
+    c.apply(WRITERS)
+    c.settle()
+    assert len({pod["spec"]["nodeName"] for pod in c.list("Pod")}) == 2
+    for node in ("node-1", "node-2"):
+        twin = c.fork()
+        twin.terminal(f"kubectl drain {node} --ignore-daemonsets; skip 20s")
+        assert not list_findings(twin, Harm.LOST_DATA)
+
+
+def test_moving_pages_to_the_document_root_loses_nothing_but_moving_them_away_does():
+    served = WRITERS.replace("/www", "/usr/share/nginx/html")
+    for first, second in ((WRITERS, served), (served, WRITERS)):
+        c = fork_settled(nodes=1)
+        for manifest in (first, second):
+            c.apply(manifest)
+            c.settle()
+        assert bool(list_findings(c, Harm.LOST_DATA)) is (first is served)

@@ -28,6 +28,7 @@ class VolumeUse(NamedTuple):
         place: The volume's directory, as `get_place` identifies it.
         claim: The name of the claim, or nothing for a hostPath.
         volume: The name of the claim's PersistentVolume.
+        created: The pod's creationTimestamp, which tells its siblings from its replacements.
     """
 
     replica: str
@@ -39,6 +40,7 @@ class VolumeUse(NamedTuple):
     sub_path: str
     claim: str
     volume: str
+    created: str
 
 
 def identify_replica(pod: Obj) -> str:
@@ -74,5 +76,6 @@ def record_uses(worker: PodWorker, volume: Obj, host_path: str) -> None:
                     normalize_path(sub_path).lstrip("/"),
                     claim,
                     get(stored, "spec", "volumeName", default=""),
+                    get(pod, "metadata", "creationTimestamp", default=""),
                 )
                 kubelet.world.detail.setdefault(USES_KEY, []).append(use._asdict())

@@ -46,3 +46,13 @@ def test_a_missing_pod_leads_to_an_object_of_that_name(dump, capsys, words, name
 def test_an_unknown_name_gets_only_the_error(dump, capsys, name):
     assert main(["why", name, "--from", dump]) == 1
     assert len(capsys.readouterr().err.splitlines()) == 1
+
+
+def test_without_an_object_it_lists_the_findings(dump, capsys):
+    assert main(["why", "--from", dump]) == 0
+    assert "cart has no endpoints" in capsys.readouterr().out
+    assert main(["why", "-n", "default", "--from", dump]) == 0
+    output = capsys.readouterr().out
+    assert output.startswith("No problems found in namespace default.") and "cart" not in output
+    assert main(["why", "--node", "--from", dump]) == 1
+    assert "need the name of an object" in capsys.readouterr().err

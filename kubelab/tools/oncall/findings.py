@@ -121,7 +121,10 @@ def list_findings(cluster: ClusterLike, namespace: str = "") -> Answer:
     place = f"namespace {namespace}" if namespace else "the cluster"
     says = f"{to_upper(place)} has {format_count(len(wrong), 'problem')}:"
     notes = list(map(_add_also, graph.doubts if wrong else ()))
-    notes += [f"This may be intended: {_describe(one)}." for one in concerns if one.is_quiet]
+    quiet = [_describe(one) for one in concerns if one.is_quiet]
+    # In a task, no broken link tells a slip from what is intended.
+    is_task = problems.hides_causes
+    notes += [_add_also(one) if is_task else f"This may be intended: {one}." for one in quiet]
     if facts is not None:
         notes.append("Only the stored objects were checked.")
     elif not can_tell(problems):
@@ -131,6 +134,8 @@ def list_findings(cluster: ClusterLike, namespace: str = "") -> Answer:
     is_inferred = facts is not None or any(one.root.is_inferred for one in causes)
     # A policy may be meant to cut a workload off, so a call that is only named is no problem.
     all_clear = f"No problems found in {place}."
+    if is_task:
+        all_clear = f"This list cannot tell whether the apps in {place} work."
     if graph.doubts:
         all_clear = f"No status in {place} shows a problem, but not every call gets through:"
     answer = Overview(

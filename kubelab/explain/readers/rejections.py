@@ -304,7 +304,8 @@ def _describe_peers(group: Record, spec: Obj) -> str:
         return "" if group.get("apps") else "that of another pod"
     kind = "podAffinity" if interpodaffinity.REASON_AFFINITY in reasons else "podAntiAffinity"
     rules = [
-        f"{compile_selector(term.get('labelSelector'))} by {term.get('topologyKey')}"
+        f"{str(compile_selector(term.get('labelSelector'))) or 'any pod'} "
+        f"by {term.get('topologyKey')}"
         for term in get(spec, "affinity", kind, REQUIRED) or ()
     ]
     if rules and group.get("terms"):

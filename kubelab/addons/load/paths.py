@@ -42,6 +42,7 @@ class NetworkPath(NamedTuple):
         in_turn: Whether IPVS chose this path by round robin.
         matches: The iptables rules that the packet matches on each of the machines.
         original_address: The destination IP address before any translation.
+        original_port: The destination port before any translation.
     """
 
     probability: float
@@ -54,6 +55,7 @@ class NetworkPath(NamedTuple):
     in_turn: bool = False
     matches: tuple[tuple[RuleMatch, ...], ...] = ()
     original_address: str = ""
+    original_port: int = 0
 
     def count_connections(self, world: World, count: int) -> None:
         """Add new TCP connections on this path to the counters of its rules."""
@@ -187,7 +189,9 @@ class PathFinder:
         if address.startswith("127.") and not kernel.is_own(source):
             address = source
         source = LOOPBACK if address.startswith("127.") else kernel.select_source(source, address)
-        path = NetworkPath(1.0, (node,), address, port, original_address=address)
+        path = NetworkPath(
+            1.0, (node,), address, port, original_address=address, original_port=port
+        )
         if not source:
             return [path._replace(error="refused", reason=f"the client has no route to {address}")]
         if address in kernel.pods and (address == source or kernel.is_own(source)):

@@ -72,6 +72,7 @@ class FailureOrigin(NamedTuple):
         refused_by: The pod that was not listening on the port, if that is the reason.
         lookup: The client and the name that does not exist, if that is the reason.
         unserved: The Service of which a proxy knows no endpoint, if that is the reason.
+        port: The port that was connected to at `address`, unless that is such a proxy's.
     """
 
     reason: str
@@ -80,6 +81,7 @@ class FailureOrigin(NamedTuple):
     refused_by: str = ""
     lookup: tuple[str, str] | None = None
     unserved: str = ""
+    port: int = 0
 
 
 class TracedRequest(NamedTuple):
@@ -286,7 +288,9 @@ def _get_origin(result: RequestResult) -> FailureOrigin:
     lookups = [(one.edge[0], one.unknown_name) for one in result.targets[-1:] if one.unknown_name]
     reason, is_indirect = result.root_reason or result.reason, len(result.targets) > 1
     unserved = result.targets[-1].unserved if result.targets else ""
-    return FailureOrigin(reason, address, is_indirect, pod, next(iter(lookups), None), unserved)
+    port = result.targets[-1].path.original_port if result.targets and not unserved else 0
+    lookup = next(iter(lookups), None)
+    return FailureOrigin(reason, address, is_indirect, pod, lookup, unserved, port)
 
 
 def _get_first_failure(time: float, latency: float, result: RequestResult) -> FailureKind:

@@ -17,7 +17,7 @@ from kubelab.explain.health.inference import get_subject
 from kubelab.explain.health.problems import Problem, Problems
 from kubelab.explain.health.summary import explain
 from kubelab.explain.past import split_name
-from kubelab.explain.records.holds import find_subject
+from kubelab.explain.records.holds import find_subject, name_subject
 from kubelab.explain.records.load_counts import list_latest_seconds
 from kubelab.explain.traffic.loads import find_target
 from kubelab.explain.traffic.packets import find_service
@@ -108,6 +108,10 @@ def find_root(problems: Problems, origin: FailureOrigin) -> Concern | None:
     service = find_subject(stored.moment, Subject("Service", key)) if key else None
     if service is None:
         return None
+    if origin.port not in (0, *(one["port"] for one in service["spec"].get("ports") or ())):
+        subject = get_subject(service)
+        text = f"{name_subject(subject)} has no port {origin.port}"
+        return build_concern(problems, Harm.UNREACHABLE, subject, Reason.NO_PORT, text)
     if problem := problems.find_for(service):
         concern = build_from_problem(problems, problem)
         return concern._replace(statement=explain(problem))
@@ -116,7 +120,7 @@ def find_root(problems: Problems, origin: FailureOrigin) -> Concern | None:
     if origin.is_indirect and (login := find_refused_login(problems, get_subject(service))):
         return login
     # A closed port is no news by itself, but it is the cause of a refusal.
-    doubts = iter_doubts(problems, service)
+    doubts = iter_doubts(problems, service, origin.port)
     return next(
         (one for one in doubts if not one.is_quiet or (one.miss and origin.refused_by)), None
     )

@@ -23,8 +23,8 @@ def iter_service_doubts(problems: Problems) -> Iterator[Concern]:
             yield from iter_doubts(problems, service)
 
 
-def iter_doubts(problems: Problems, service: Obj) -> Iterator[Concern]:
-    """Yield those findings for one Service, beginning with the surest."""
+def iter_doubts(problems: Problems, service: Obj, port: int = 0) -> Iterator[Concern]:
+    """Yield those findings for one Service or for one of its ports, beginning with the surest."""
     if not get(service, "spec", "selector"):
         return
     # A program that is still starting has no open port yet.
@@ -34,16 +34,18 @@ def iter_doubts(problems: Problems, service: Obj) -> Iterator[Concern]:
     subject, pod = get_subject(service), pods[0]
     name = name_subject(subject)
     build = partial(build_concern, problems, Harm.UNREACHABLE, subject, about=[get_subject(pod)])
-    for port in get(service, "spec", "ports") or ():
-        if target := doubts.find_target_port(port, pod):
+    rows = [one for one in get(service, "spec", "ports") or () if port in (0, one["port"])]
+    for row in rows:
+        if target := doubts.find_target_port(row, pod):
             for text in doubts.iter_loopback_servers(problems.cluster, pod, target):
                 yield build(f"loopback {target}", text)
-    if miss := find_target_miss(problems, service):
+    narrowed = Obj(service, spec=Obj(service["spec"], ports=rows))
+    if miss := find_target_miss(problems, service, port):
         # A stand-in for an unknown image may lack a port that the real program opens.
         is_usual = miss.link is Link.LISTENER
         text = f"a port of {name} leads to no program"
         yield build(miss.link, text, miss=miss, is_quiet=is_usual)
-    elif text := next(doubts.iter_unknown_port_names(service, pods), ""):
+    elif text := next(doubts.iter_unknown_port_names(narrowed, pods), ""):
         # The selector may match the pods of several apps, none of which has that name.
         yield build(Link.PORT_NAME, f"in {name}, {text}")
     if miss := find_subdomain_miss(problems.stored, service):

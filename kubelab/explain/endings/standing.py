@@ -11,7 +11,9 @@ from kubelab.api.helpers.links.record import Link, Miss
 from kubelab.api.rbac.rule_resolver import PREFIXES
 from kubelab.explain.apps.relations import Relations
 from kubelab.explain.checkup.findings import run_checkup
+from kubelab.explain.checkup.loads import find_root
 from kubelab.explain.checkup.record import Concern, Harm, identify_root
+from kubelab.explain.checkup.services import iter_doubts
 from kubelab.explain.endings.comparison import Comparison
 from kubelab.explain.endings.record import (
     Effect,
@@ -25,7 +27,7 @@ from kubelab.explain.endings.record import (
 )
 from kubelab.explain.health.links.wording import describe_miss
 from kubelab.explain.health.problems import PODLESS, Problem
-from kubelab.explain.traffic.own_requests import identify_call
+from kubelab.explain.traffic.own_requests import find_port, identify_call
 from kubelab.explain.traffic.packets import shorten
 from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
@@ -81,6 +83,7 @@ def find_link(story: Comparison, ending: Ending) -> Miss | None:
     if concerns and ending.change.is_failed_request and ending.headline is ending.change:
         touched = _list_touched(story, ending)
         own = [one for one in concerns if one.harm is Harm.UNREACHABLE and one.subject in touched]
+        own = [one for one in own if not _is_at_other_port(story, ending, one)]
     else:
         own = [one for one in concerns if ending.leads_with_outage and _is_in_traffic(ending, one)]
     return next((one.miss for one in own), None)
@@ -101,7 +104,20 @@ def choose_standing(story: Comparison, ending: Ending) -> tuple[Standing, ...]:
         else:
             role = _choose_role(story, ending, concern, touched)
         chosen += [Standing(concern, role)] if role else []
+    if root := _find_early_root(story, ending):
+        chosen.insert(0, Standing(root, Role.CAUSE))
     return tuple(sorted(chosen, key=lambda one: one.role))
+
+
+def _find_early_root(story: Comparison, ending: Ending) -> Concern | None:
+    """Return which of several changes makes requests fail, before the checkup has counted them."""
+    traffic = ending.clients.traffic
+    if not (ending.leads_with_outage and traffic and traffic.origin and ending.change.written[1:]):
+        return None
+    if any(_is_in_traffic(ending, one) for one in ending.concerns):
+        return None
+    root = find_root(story.now.problems, traffic.origin)
+    return root if root and ending.subject not in root.about else None
 
 
 def _is_in_headline(ending: Ending, concern: Concern) -> bool:
@@ -126,6 +142,8 @@ def _choose_role(
         if concern.miss or (concern.merged and not _follows_from_headline(ending, concern)):
             return Role.BESIDE if is_explained else Role.CAUSE
         return None
+    if _is_at_other_port(story, ending, concern) and concern.subject in touched:
+        return None if concern.is_quiet else Role.BESIDE
     if concern.is_quiet and not _is_asked_about(story, ending, concern, touched):
         return None
     is_direct = any(_is_aimed_at(story, one, touched) for one in concern.parts)
@@ -151,6 +169,21 @@ def _choose_role(
         return None
     # A run that has failed stays listed, and would follow every later command.
     return None if concern.problem and concern.problem.reason in OVER else Role.ELSEWHERE
+
+
+def _is_at_other_port(story: Comparison, ending: Ending, concern: Concern) -> bool:
+    """Check for a finding about a port of a Service to which the failed request did not go."""
+    change, problems = ending.change, story.now.problems
+    if not (change.is_failed_request and change.request) or concern.harm is not Harm.UNREACHABLE:
+        return False
+    start = story.cluster.trace[change.request - 1]
+    port = find_port(start) if identify_call(start) else 0
+    service = story.now.find(concern.subject) if concern.subject.kind == "Service" else None
+    # The clients of a headless Service use the ports of its pods.
+    if not (service and port) or service["spec"].get("clusterIP") == "None":
+        return False
+    every, own = ({one.cause for one in iter_doubts(problems, service, at)} for at in (0, port))
+    return concern.cause in every - own
 
 
 def _is_aimed_at(story: Comparison, concern: Concern, touched: set[Subject]) -> bool:

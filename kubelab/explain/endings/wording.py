@@ -256,7 +256,13 @@ def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
     passages = [one for one in passages if one[1] != join_sentences([title])]
     sentences = [(need, one) for need, text in passages for one in SENTENCE_END.split(text)]
     sentences = _add_miss(ending.miss, title, sentences)
-    return to_upper(title), _add_edits(ending, title, _add_standing(ending, title, sentences))
+    with_finding = _add_standing(ending, title, sentences)
+    complete = _add_edits(ending, title, with_finding)
+    if with_finding == sentences:
+        # A minor sentence may have had the cause of an outage, and has now lost its place.
+        causes = tuple(one for one in ending.standing if one.role is Role.CAUSE)
+        complete = _add_standing(ending._replace(standing=causes), title, complete)
+    return to_upper(title), complete
 
 
 def _add_edits(ending: Ending, title: str, sentences: list[Sentence]) -> list[Sentence]:
@@ -305,9 +311,12 @@ def _is_beside_outage(ending: Ending) -> bool:
     if headline.kind is EffectKind.GONE or headline.facts[0].name in LOSSES:
         return False
     loads = [one for one in ending.concerns if one.harm is Harm.REQUESTS_FAIL]
-    if roots := [part for one in loads for part in one.merged]:
+    roots = [part for one in loads for part in one.merged]
+    if roots := roots or [concern for concern, role in ending.standing if role is Role.CAUSE]:
         return all(ending.subject not in one.about for one in roots)
-    return bool(_list_removals(ending))
+    # Among several changes, that of an app at which no request has failed explains nothing.
+    is_elsewhere = bool(loads) and all(ending.subject not in one.about for one in loads)
+    return bool(_list_removals(ending)) or (is_elsewhere and len(ending.change.written) > 1)
 
 
 def _list_removals(ending: Ending) -> list[Fact]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from urllib.parse import urlsplit
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, key_of, namespace_of
@@ -31,6 +32,17 @@ def identify_call(event: Event) -> str:
         return ""
     host = event.detail.get("host") or event.detail.get("name")
     return f"{event.detail.get('pod')} {host}" if host else ""
+
+
+def find_port(call: Event) -> int:
+    """Return the port to which a request was sent, or 0 for a lookup or an invalid URL."""
+    if call.verb != "curl":
+        return int(call.detail.get("port", 0))
+    try:
+        url = urlsplit(call.detail["url"])
+        return url.port or {"http": 80, "https": 443}.get(url.scheme, 0)
+    except ValueError:
+        return 0
 
 
 def list_recent_calls(cluster: ClusterLike, pod: Obj) -> list[Event]:

@@ -3,6 +3,7 @@
 import pytest
 
 from kubelab import ApiError, views
+from kubelab.addons.ingress import nginx
 from tests.explain.checkup.test_findings import build_policy
 from tests.support.boots import fork_settled
 
@@ -184,3 +185,71 @@ def test_a_diagnosis_without_an_object_lists_the_findings_of_a_namespace():
     assert c.diagnose(namespace="default").state == "Healthy"
     with pytest.raises(ApiError, match="not found"):
         c.diagnose(namespace="shpo")
+
+
+def test_a_slip_at_another_port_is_not_the_cause_of_a_failure():
+    c = fork_settled(nodes=1)
+    c.kubectl("run client --image=curlimages/curl --command -- sleep infinity")
+    c.kubectl("create deployment web --image=nginx")
+    ports = [{"name": "web", "port": 80}, {"name": "stats", "port": 9113, "targetPort": "stats"}]
+    c.apply(build("Service", "web", {"selector": {"app": "web"}, "ports": ports}))
+    c.settle()
+    for url, is_cause in (("web/missing", False), ("web:9113", True)):
+        text = end(c.fork(), f"kubectl exec client -- curl -f {url}")
+        assert "stats" in text and ("Also, " in text) is not is_cause, text
+    for url, cause in (("web/missing", "status 404"), ("web:81", "Service web has no port 81")):
+        twin = c.fork()
+        twin.load.start(f"http://{url}", rps=5)
+        twin.run(12)
+        assert twin.diagnose().reasons[0].endswith(cause)
+
+
+def test_the_count_of_edits_does_not_displace_the_cause_of_an_outage(shop):
+    store = build_store()[1]
+    store["spec"]["replicas"] = 0
+    shop.kubectl("set env deployment/api MOOD=good")
+    shop.apply(store)
+    text = end(shop)
+    assert "store is scaled to 0" in text or "store now has 0 pods" in text
+
+
+def test_the_rollout_of_another_app_does_not_explain_a_deleted_ingress(shop):
+    shop.load.stop()
+    shop.apply(nginx.MANIFEST)
+    shop.kubectl("create ingress site --class=nginx --rule=shop.example.com/=api:80")
+    shop.run(70)
+    url = "http://ingress-nginx-controller.ingress-nginx/"
+    shop.load.start(url, rps=5, headers={"Host": "shop.example.com"})
+    shop.run(6)
+    text = end(shop, "kubectl delete ingress site; kubectl set env deployment/api MOOD=good")
+    assert "no rule matches" in text and "api now runs" not in text
+
+
+def test_the_list_gives_no_all_clear_in_a_task(shop):
+    shop.history.hides_causes = True
+    shop.terminal("kubectl set selector service store app=stroe; skip 10s")
+    text = shop.diagnose().text()
+    assert "No problems" not in text and "intended" not in text and "app=store" not in text
+
+
+def test_a_selector_without_labels_is_named():
+    c = fork_settled(nodes=1)
+    rule = {"topologyKey": "kubernetes.io/hostname", "labelSelector": {}}
+    affinity = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [rule]}}
+    c.kubectl("run first --image=nginx")
+    c.settle()
+    containers = [{"name": "web", "image": "nginx"}]
+    c.apply(build("Pod", "second", {"affinity": affinity, "containers": containers}))
+    c.settle()
+    assert "(any pod by kubernetes.io/hostname)" in c.diagnose("second").text()
+
+
+def test_the_port_of_a_proxy_is_not_looked_for_in_its_backend(shop):
+    shop.load.stop()
+    shop.apply(nginx.MANIFEST)
+    shop.kubectl("create ingress site --class=nginx --rule=shop.example.com/=store:6379")
+    shop.terminal("kubectl scale deployment store --replicas=0; skip 70s")
+    url = "http://ingress-nginx-controller.ingress-nginx/"
+    shop.load.start(url, rps=5, headers={"Host": "shop.example.com"})
+    shop.run(6)
+    assert "Deployment store is scaled to 0" in shop.diagnose().reasons[0]

@@ -161,15 +161,15 @@ def list_listeners(ports: Iterable[tuple[str, int]]) -> list[Port]:
     return listeners if all(one.number for one in listeners) else []
 
 
-def find_target_miss(problems: Problems, service: Obj) -> Miss | None:
-    """Return a targetPort that the pods of a Service do not declare, or do not listen on."""
+def find_target_miss(problems: Problems, service: Obj, port: int = 0) -> Miss | None:
+    """Return a targetPort that a Service's pods lack or do not listen on, for any port or one."""
     stored = problems.stored
     pods = stored.list_pods(service) if get(service, "spec", "selector") else []
     pod = next(filter(is_active, pods), None)
     if pod is None or _selects_several_apps(stored, service):
         return None
     listeners = list_listeners(list_open_ports(problems.cluster, pod) or ())
-    paths = iter_paths(service, PORTS)
+    paths = [one for one in iter_paths(service, PORTS) if port in (0, get(service, *one, "port"))]
     return choose_nearest(_compare_target(stored, service, one, pod, listeners) for one in paths)
 
 

@@ -17,7 +17,16 @@ from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.etcd_events import changes_keys
 from kubelab.api.helpers.links.record import FieldPath
 from kubelab.api.helpers.revisions import get_revision
-from kubelab.api.objects import Obj, controller_of, get, key_of, namespace_of, uid_of, without
+from kubelab.api.objects import (
+    Obj,
+    controller_of,
+    get,
+    key_of,
+    namespace_of,
+    uid_of,
+    walk_leaves,
+    without,
+)
 from kubelab.explain.readers.edited_fields import (
     EditedField,
     Item,
@@ -39,6 +48,8 @@ from kubelab.sim.records.reasons import Subject
 
 RESTARTED_AT = "kubectl.kubernetes.io/restartedAt"
 TEMPLATE_HASH = ("metadata", "labels", "pod-template-hash")
+# The fields into which a user may copy the value of a Secret.
+FREE_TEXTS = frozenset(("env", "args", "command", "data", "annotations", "httpGet"))
 # Only the user's latest writes are read.
 MAX_WRITES = 200
 
@@ -291,7 +302,7 @@ def _fill(moment: SnapshotLike, base: Edit, field: EditedField) -> Edit:
     if _is_password(base, field):
         old, new = (one if one is None else HIDDEN for one in values)
         shown: tuple[object, object] = old, new
-    elif {"env", "args", "command", "data", "annotations", "httpGet"}.isdisjoint(field.path):
+    elif FREE_TEXTS.isdisjoint((*field.path, *_list_inner_steps(values))):
         # A Secret's value can also be an ordinary word, such as the name of an image.
         is_block = any(isinstance(one, (dict, list)) for one in values)
         shown = (mask_passwords(field.old), mask_passwords(field.new)) if is_block else values
@@ -302,6 +313,11 @@ def _fill(moment: SnapshotLike, base: Edit, field: EditedField) -> Edit:
     return base._replace(
         steps=field.steps, path=field.path, old=field.old, new=field.new, shown=shown
     )
+
+
+def _list_inner_steps(values: Iterable[object]) -> list[object]:
+    blocks = (one for one in values if isinstance(one, (dict, list)))
+    return [step for block in blocks for path, _ in walk_leaves(block) for step in path]
 
 
 def _is_password(base: Edit, field: EditedField) -> bool:

@@ -9,6 +9,7 @@ from kubelab import editable
 from kubelab.api.objects import get
 from kubelab.explain.readers.edited_fields import list_edited_fields, read_field, write_field
 from kubelab.explain.readers.edits import Origin, find_last_edit, list_edits, merge_edits
+from kubelab.explain.records.secrets import mask_passwords
 from kubelab.explain.wording.edits import describe_edits, describe_result
 from tests.support.boots import fork_settled
 from tests.support.tiers import mark_others
@@ -121,6 +122,7 @@ def test_removals_come_before_additions():
         lambda text: build_web(env=[{"name": "COPY", "value": f"{text}-stored"}]),
         lambda text: build_web(args=["--requirepass", text]),
         lambda text: build_web(args=[f"--password={text}"]),
+        lambda text: build_web(command=["sh", "-c", f"mysql -uroot -p{text} shop"]),
     ],
 )
 def test_no_password_is_shown(build):
@@ -132,6 +134,52 @@ def test_no_password_is_shown(build):
     for one in edits:
         assert "hunter" not in f"{one.shown}{describe_edits([one])}{describe_result([one])}"
         assert "aHVudGVy" not in str(one.shown)
+
+
+@pytest.mark.parametrize(
+    "value",
+    [
+        *("mysql -uroot -phunter2 db", ["mysql", "-phunter2"], ["-uroot", "-phunter2"]),
+        *("redis-cli -h db -a hunter2 ping", ["redis-cli", "-a", "hunter2"], "masterauth hunter2"),
+        *("curl -s -u admin:hunter2 http://web", ["curl", "-u", "admin:hunter2"]),
+        *("postgres://a:hunter/2@db/x", "postgres://a:hunter:2@db", "postgres://a:p@hunter2@db"),
+        *("https://hunter2@example.com/x", "root:hunter2@tcp(db)/x"),
+        *("Authorization: Basic hunter2", "Authorization: Bearer hunter2", "token: Bearer hunter2"),
+        *("db:\n  password: |\n    hunter2\n  user: a", "password: my hunter2"),
+        *("<password>hunter2</password>", "run --token hunter2", "run --api-key hunter2"),
+        *("CREATE USER a IDENTIFIED BY 'hunter2'", {"login": {"password": "hunter2"}}),
+    ],
+)
+def test_a_password_is_masked_in_its_usual_places(value):
+    masked = mask_passwords(value)
+    assert "hunter" not in str(masked)
+    assert mask_passwords(masked) == masked
+
+
+@pytest.mark.parametrize(
+    "value",
+    [
+        *(
+            "mkdir -p /data",
+            ["mkdir", "-p", "/data"],
+            ["-port=80"],
+            ["-p8080"],
+            ["mysql", "-P3306"],
+        ),
+        *("mysql -h db -P 3306", "http://web:8080/users/a@example.com", "nginx:1.27@sha256:ab"),
+        *("postgres://app@db/shop", {"secret": {"secretName": "login"}}, {"key": "color"}),
+    ],
+)
+def test_what_only_resembles_a_password_is_shown(value):
+    assert mask_passwords(value) == value
+
+
+def test_a_new_block_does_not_show_the_value_of_a_secret():
+    c = fork_settled(nodes=1)
+    c.kubectl("create secret generic login --from-literal=a=hunter2")
+    probe = {"exec": {"command": ["check", "hunter2"]}}
+    (edit,) = apply_both(c, build_web(), build_web(livenessProbe=probe))
+    assert "check" in str(edit.shown) and "hunter2" not in str(edit.shown)
 
 
 def test_a_field_remembers_its_value_from_before_the_change():

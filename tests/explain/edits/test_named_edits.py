@@ -59,6 +59,22 @@ def test_only_a_value_that_the_user_left_out_is_called_the_default(target):
     assert "targetPort 8111" in text and ("(the default)" in text) == (not target)
 
 
+@pytest.mark.parametrize(
+    ("ports", "allowed"),
+    [("", "every UDP port"), (", port: 70, endPort: 90", "port 70-90/UDP")],
+)
+def test_a_policy_is_quoted_with_its_own_ports(ports, allowed):
+    c = start()
+    c.kubectl("expose deployment web --port=80")
+    c.kubectl("run client --image=curlimages/curl -- sleep infinity")
+    c.run(10)
+    head = "apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: guard}"
+    rules = f"ingress: [{{ports: [{{protocol: UDP{ports}}}]}}]"
+    c.apply(f"{{{head}, spec: {{podSelector: {{matchLabels: {{app: web}}}}, {rules}}}}}")
+    c.run(5)
+    assert f"NetworkPolicy guard allows {allowed}, and" in str(c.diagnose("service/web"))
+
+
 def test_the_map_shows_no_password_of_a_variable(tmp_path):
     c = start()
     for password in ("hunter2", "hunter3"):

@@ -101,9 +101,20 @@ def _compare_ports(policy: Obj, rule: FieldPath, port: Port, server: Obj | None)
     return [choose_nearest([*misses, miss and _turn_to_policy(miss, rule, port, server)])]
 
 
+def _restore_own_ports(end: End) -> End:
+    """Give a protocol the ports that the rule has, in the place of the connection's number."""
+    if not end.phrase:
+        return end
+    entry = get(end.obj, *end.path[:-1])
+    beside = {name: entry[name] for name in ("port", "endPort") if entry.get(name)}
+    ports = "-".join(map(str, beside.values()))
+    phrase = f"{ports}/{end.value}" if ports else f"every {end.value} port"
+    return end._replace(phrase=phrase, beside=beside)
+
+
 def _turn_to_policy(miss: Miss, rule: FieldPath, port: Port, server: Obj | None) -> Miss:
     """Put the policy's end first. Only a protocol is taken for a slip, and the old one stays."""
-    wanted, found = miss.found.without_patch(), miss.wanted
+    wanted, found = _restore_own_ports(miss.found.without_patch()), miss.wanted
     declared = list_declared_ports(server) if server else []
     protocols = [one.get("protocol") for one in declared if one["containerPort"] == port.number]
     # A server may offer both protocols, and the rule only one. But lookups always need UDP.

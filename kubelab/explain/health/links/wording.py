@@ -83,6 +83,9 @@ def _fill(template: str, miss: Miss, end: End) -> str:
     if end.value is None and not end.phrase and end is miss.wanted:
         # "asks for class none" would read as a name.
         template = re.sub(r"(\S+) \{value\}", r"no \1", template)
+    if miss.link is Link.POLICY_PORT and end.phrase and not end.beside:
+        # A rule without a number allows "every UDP port".
+        template = template.replace("port {value}", "{value}")
     if end.is_default:
         value += f" ({end.value} is the default)" if end.phrase else " (the default)"
     namespace = namespace_of(obj) if obj else ""

@@ -129,6 +129,33 @@ def test_a_harm_that_waited_for_new_pods_is_traced_to_the_earlier_change(trigger
     assert blame in str(c.diagnose("deployment/web"))
 
 
+@pytest.mark.parametrize(
+    ("command", "cause"),
+    [
+        ("create quota few --hard=pods=2", "This is because you created ResourceQuota few."),
+        ("delete configmap settings", "This is because you deleted ConfigMap settings."),
+        ("cordon node-1 node-2", "added unschedulable: true to node-2"),
+    ],
+)
+def test_the_only_change_is_not_named_for_the_harm_of_an_earlier_one(command, cause):
+    c = start()
+    c.kubectl(command)
+    c.run(20)
+    apply_edits(c, HARMLESS[0])
+    text = str(c.diagnose("deployment/web"))
+    assert cause in text and "\nYour apply changed the variable COLOR" not in text
+
+
+def test_a_change_that_only_makes_a_harm_worse_does_not_hide_its_cause():
+    c = start()
+    c.kubectl("expose deployment web --port=80")
+    c.load.start("http://web", rps=2)
+    c.run(20)
+    strategy = {"rollingUpdate": {"maxUnavailable": 10}}
+    apply_edits(c, HARMFUL["cpu request"], (("spec", "strategy"), strategy), HARMLESS[0])
+    assert "This is because your apply added the cpu request" in str(c.diagnose("deployment/web"))
+
+
 def test_two_harmful_changes_are_listed_without_blame():
     c = start()
     apply_edits(c, HARMFUL["image"], HARMFUL["command"])

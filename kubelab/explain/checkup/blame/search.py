@@ -30,6 +30,8 @@ def search(cluster: ClusterLike, suspects: Suspects) -> Suspects:
         result = _search_since(cluster, suspects.since, symptom)
         if result.verdict is Verdict.CLEARED:
             return _search_earlier(cluster, suspects.since, symptom) or result
+        if result.verdict is Verdict.NO_SINGLE_CHANGE:
+            return _search_lesser_harms(cluster, suspects.since, symptom) or result
     except TooCostly:
         return suspects._replace(verdict=Verdict.UNTESTABLE)
     return result
@@ -42,10 +44,21 @@ def _search_earlier(cluster: ClusterLike, since: int, symptom: Symptom) -> Suspe
             break
         if list_edits(cluster, start, since):
             result = _search_since(cluster, start, symptom)
-            if result.verdict is Verdict.BLAMED:
+            if result.verdict in (Verdict.BLAMED, Verdict.NO_SINGLE_CHANGE):
                 return result
         since = start
     return None
+
+
+def _search_lesser_harms(cluster: ClusterLike, since: int, symptom: Symptom) -> Suspects | None:
+    """Find the change that does a harm, although another one decides how far it spreads.
+
+    For example, `maxUnavailable` only decides whether pods that cannot start make requests fail.
+    """
+    if symptom.is_partly_shown is None:
+        return None
+    result = _search_since(cluster, since, Symptom(symptom.subject, symptom.is_partly_shown))
+    return result._replace(symptom=symptom) if result.verdict is Verdict.BLAMED else None
 
 
 def _search_since(cluster: ClusterLike, since: int, symptom: Symptom) -> Suspects:

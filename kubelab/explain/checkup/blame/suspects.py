@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from enum import Enum, auto
+from functools import partial
 from typing import NamedTuple
 
 from kubelab.api.clusterlike import ClusterLike
@@ -24,6 +25,11 @@ SAME_COMMAND_NS = SECOND // 10
 ONSET_NS = 15 * SECOND
 # This many commands are examined, beginning with the latest.
 MAX_COMMANDS = 6
+# A new object of these kinds can spare the running pods, and still stop the next ones.
+GATES = (
+    *("ResourceQuota", "LimitRange", "NetworkPolicy", "ValidatingAdmissionPolicyBinding"),
+    *("ValidatingWebhookConfiguration", "MutatingWebhookConfiguration"),
+)
 
 
 class Verdict(Enum):
@@ -41,10 +47,14 @@ class Verdict(Enum):
 
 
 class Symptom(NamedTuple):
-    """A harm to an object, with a test for whether a cluster has it now."""
+    """A harm to an object, with a test for whether a cluster has it now.
+
+    `is_partly_shown` also counts the lesser harms that have the same root cause, if there are any.
+    """
 
     subject: Subject
     is_shown: Callable[[ClusterLike], bool]
+    is_partly_shown: Callable[[ClusterLike], bool] | None = None
 
 
 class Suspects(NamedTuple):
@@ -74,11 +84,16 @@ def build_symptom(concern: Concern) -> Symptom | None:
     if concern.harm is Harm.FAULT or any(one.is_fault or one.setting for one in roots):
         return None
 
-    def is_shown(cluster: ClusterLike) -> bool:
-        alike = (one for one in _list_concerns(cluster) if one.key[:2] == concern.key[:2])
-        return any(concern.is_quiet or not one.is_quiet for one in alike)
+    def has_any(cluster: ClusterLike, parts: Sequence[Concern]) -> bool:
+        return any(
+            one.key[:2] == part.key[:2] and (part.is_quiet or not one.is_quiet)
+            for one in _list_concerns(cluster)
+            for part in parts
+        )
 
-    return Symptom(concern.key.app, is_shown)
+    parts = [concern, *(one for one in concern.merged if not one.is_quiet)]
+    is_partly_shown = partial(has_any, parts=parts) if parts[1:] else None
+    return Symptom(concern.key.app, partial(has_any, parts=[concern]), is_partly_shown)
 
 
 def list_command_starts(cluster: ClusterLike, until: int) -> list[int]:
@@ -119,6 +134,7 @@ class Past:
             return None
         merged = merge_edits(edits)
         is_only = len(merged) == 1 and not self._has_other_causes(since, edits)
+        is_only = is_only and not self._may_reveal_earlier_change(since, merged[0])
         verdict = Verdict.ONLY_CHANGE if is_only else Verdict.UNTESTED
         return Suspects(tuple(merged), verdict, since, symptom)
 
@@ -161,6 +177,16 @@ class Past:
         earlier = list_command_starts(self.cluster, size)[:1]
         is_recent = any(trace[size].ns - trace[one].ns < ONSET_NS for one in earlier)
         return not is_recent or is_settled(twin.world)
+
+    def _may_reveal_earlier_change(self, since: int, edit: Edit) -> bool:
+        """Check whether an edit's new pods are the first to meet a change to another object."""
+        for one in reversed(list_edits(self.cluster, until=since)) if edit.is_in_template else ():
+            if one.subject != edit.subject:
+                if one.subject.kind in GATES or (one.before and not one.is_restart):
+                    return True
+            elif one.is_in_template or not one.path:
+                break
+        return False
 
     def _has_other_causes(self, since: int, edits: Sequence[Edit]) -> bool:
         """Check for a fault, a new load or a change that is no edit, such as one on a node."""

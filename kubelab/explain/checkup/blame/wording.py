@@ -17,7 +17,7 @@ from kubelab.sim.interface.plurals import format_count
 EVIDENCE = {
     Verdict.BLAMED: "A fork without this change does not have the problem.",
     Verdict.NO_SINGLE_CHANGE: "In a fork, no single change explains the problem.",
-    Verdict.CLEARED: "A fork without your changes has the problem too.",
+    Verdict.CLEARED: "A fork without your latest changes has the problem too.",
 }
 
 

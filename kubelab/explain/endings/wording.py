@@ -81,7 +81,8 @@ OBVIOUS = (
 )
 # These problems already say what a stopped component would have done.
 SELF_EXPLAINING = (Reason.UNOBSERVED, Reason.STALE_RULES)
-NAMES_EDITS = ("edited", "only edited", "new fields", "partly new fields", "new image", "resized")
+NAMES_FIELDS = ("edited", "only edited", "new fields", "partly new fields")
+NAMES_EDITS = (*NAMES_FIELDS, "new image", "resized")
 RECOVERIES = ("healed", "recovered", "pod ready again")
 SENTENCE_END = re.compile(r"(?<=\.) (?![^“]*”)")
 SYMPTOMS = {
@@ -209,7 +210,9 @@ def list_details(ending: Ending) -> list[str]:
 def _list_sentences(ending: Ending) -> tuple[str, list[Sentence]]:
     """Return the headline, and everything else that can be said about the action."""
     headline, details = _write_headline(ending)
-    title, cause = split_title(headline)
+    # The colon between a field and its value begins no reason.
+    has_yaml = any(one.name in NAMES_FIELDS for one in ending.headline.facts[:1])
+    title, cause = (headline, "") if has_yaml else split_title(headline)
     if ending.preemption and ending.headline.rank in (Rank.BROKEN, Rank.APP):
         title, cause = ending.preemption.describe(), headline
     if ending.leads_with_outage and (traffic := ending.clients.traffic):

@@ -3,7 +3,7 @@
 import pytest
 
 from kubelab import views
-from tests.explain.edits.test_blame import HARMFUL, HARMLESS, apply_edits, start
+from tests.explain.edits.test_blame import HARMFUL, HARMLESS, POD, apply_edits, start
 from tests.explain.edits.test_edit_record import build_settings
 
 pytestmark = pytest.mark.slow
@@ -73,6 +73,16 @@ def test_a_policy_is_quoted_with_its_own_ports(ports, allowed):
     c.apply(f"{{{head}, spec: {{podSelector: {{matchLabels: {{app: web}}}}, {rules}}}}}")
     c.run(5)
     assert f"NetworkPolicy guard allows {allowed}, and" in str(c.diagnose("service/web"))
+
+
+def test_a_long_headline_is_not_cut_between_a_field_and_its_value():
+    c = start()
+    name = "a-name-that-makes-the-headline-far-too-long-now"
+    apply_edits(
+        c, ((*POD, "subdomain"), name), ((*POD, "tolerations"), [{"operator": "Exists"}]), seconds=0
+    )
+    sentence = views.architecture(c).end().state()["head"]["sentence"]
+    assert f"subdomain: {name}" in sentence["what"]
 
 
 def test_the_map_shows_no_password_of_a_variable(tmp_path):

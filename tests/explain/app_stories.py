@@ -73,6 +73,9 @@ class Played:
         assert [one for one in problems if one.startswith(("card/", "pod/", "gone/"))] == []
         assert list(find_text_problems(picture)) == []
 
+    def select(self, kind, name):
+        self._look(self.view.select(kind, name))
+
     def list_pieces(self, prefix="pod/default/", at=-1):
         return [one for one in self.pictures[at].pieces if one.key.startswith(prefix)]
 

@@ -1,6 +1,8 @@
 """Replace the words in the tables of milestones, holds, decisions and endings with nonsense."""
 
 from kubelab.api.client.reasons import REASONS
+from kubelab.explain.checkup.blame.suspects import Symptom
+from kubelab.explain.checkup.record import Concern
 from kubelab.explain.endings.texts import TEXTS
 from kubelab.explain.endings.wording import SYMPTOMS
 from kubelab.explain.health.problems import Problem
@@ -58,6 +60,11 @@ def strip_words(record):
         return record._replace(narration="")
     if isinstance(record, Problem):
         return [(one.reason, one.subject) for one in record.chain]
+    if isinstance(record, Concern):
+        return strip_words(record._replace(statement="", cause="", root=None)._asdict())
+    if isinstance(record, Symptom):
+        # The rest of it is functions, which are made anew for each reading.
+        return record.subject
     if isinstance(record, dict):
         return {name: strip_words(value) for name, value in record.items()}
     return list(map(strip_words, record)) if isinstance(record, tuple) else record

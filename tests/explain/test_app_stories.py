@@ -91,6 +91,9 @@ def test_a_rollback_that_only_removes_a_field_leaves_settings_and_size_alone():
 
 def test_a_stuck_release_has_two_shades_and_passes_its_deadline():
     story = Played(app(spec={"replicas": 2, "progressDeadlineSeconds": 20}), BAD_IMAGE, seconds=45)
+    assert "Deployment shop, before" in story.read("") and count_pale(story) == 2
+    # The changed line takes the place of the objects' cards until something is selected.
+    story.select("Deployment", "default/shop")
     assert (count_pale(story), count_pale(story, "card/")) == (2, 1)
     assert "nginx:9.99" in story.read() and "deadline exceeded" in story.read("card/")
     assert "deadline of 20 s has passed" in story.ending

@@ -192,7 +192,10 @@ def test_a_write_to_a_secret_breaks_and_repairs_its_ingress():
     tell(page, f"kubectl create ingress site --class=nginx --rule='{HOST}/*=shop:80,tls=right'")
     label, text = tell(page, "kubectl delete secret right")
     assert label != "Done" and "Secret right does not exist" in text
-    assert tell(page, "kubectl delete secret common")[0] == "Done"
+    label, text = tell(page, "kubectl delete secret common")
+    own, _, standing = text.partition(" Also, ")
+    assert (label, own) == ("Settled", "Secret common is deleted, and no pod changed.")
+    assert "Secret right does not exist" in standing
     label, text = tell(page, "kubectl create secret tls right --cert=right.crt --key=right.key")
     assert label == "Done" and f"Ingress site sends {HOST}/ to port 80 of Service shop" in text
 

@@ -2,7 +2,8 @@
 
 The simulator is the judge: the action also runs on a fork without the fault. The outcome is the
 images of the app's Ready pods and whether its client gets answers, ten minutes later. Harm that the
-fault does alone does not count, and neither does a command that fails.
+fault does alone does not count, and neither does a command that fails. A fault that does not decide
+may only follow "Also", like any other standing problem.
 """
 
 import re
@@ -146,6 +147,6 @@ def test_an_ending_names_a_fault_exactly_if_it_decides(name):
     if decides or (order == "last" and fault != "election"):
         assert re.search(words, text, re.IGNORECASE), text
     elif order == "first" and both == action_only:
-        assert not re.search(words, text, re.IGNORECASE), text
+        assert not re.search(words, text.partition(" Also, ")[0], re.IGNORECASE), text
     else:
         pytest.skip("the fault is over, or does its harm without the action")

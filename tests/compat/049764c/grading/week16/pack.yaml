@@ -1,0 +1,3 @@
+format: 9
+title: Week 16
+order: [drain, secret]

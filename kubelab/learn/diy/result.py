@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from html import escape
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from kubelab.learn.diy.search import Belief, Failure, Violation
+from kubelab.learn.diy.search import Belief, Failure, Trial, Violation
 from kubelab.sim.interface.plurals import format_count
 
 if TYPE_CHECKING:
@@ -111,6 +111,10 @@ class Result:
     def _list_table_rows(self) -> list[Sequence[str]]:
         if self._failure is None or not self.beliefs:
             return []
+        shows_cache = self._failure.trial.headings == Trial.headings
+        if shows_cache and all(one.believed == one.actual for one in self.beliefs):
+            # A second column would suggest that the component's own calculation was right.
+            return [("", "What was true"), *((one.subject, one.actual) for one in self.beliefs)]
         return [("", *self._failure.trial.headings), *self.beliefs]
 
     def __repr__(self) -> str:
@@ -122,9 +126,9 @@ class Result:
         if self._failure and self._failure.is_after_repair:
             lines.append(REPAIR_NOTE)
         if rows := self._list_table_rows():
-            first, second = (max(len(row[column]) for row in rows) for column in (0, 1))
+            widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
             lines += ["", self._caption] if self._caption else [""]
-            lines += [f"  {a:{first}}  {b:{second}}  {c}" for a, b, c in rows]
+            lines += [f"  {'  '.join(map(str.ljust, row, widths))}".rstrip() for row in rows]
         if self.log:
             lines += ["", self._format_log_heading(), *self.log[-MAX_LOG_LINES:]]
         return "\n".join([*lines, "", f"Hint: {self.hint}"] if self.hint else lines)
@@ -149,7 +153,7 @@ class Result:
         if rows := self._list_table_rows():
             parts += [f"<p>{escape(self._caption)}</p>"] if self._caption else []
             table = [_format_row(rows[0], "th")]
-            table += [_format_row(row, "td", bold=row[1] != row[2]) for row in rows[1:]]
+            table += [_format_row(row, "td", bold=row[1] != row[-1]) for row in rows[1:]]
             parts.append(f'<table style="margin-left:0">{"".join(table)}</table>')
         if self.log:
             log = escape("\n".join(self.log[-MAX_LOG_LINES:]))

@@ -59,7 +59,7 @@ class Trial:
     """One run of one story. Subclasses add a method for each kind of step."""
 
     # The column headings for `Belief.believed` and `Belief.actual`.
-    headings = ("What your component believed", "What was true")
+    headings = ("What your cache held", "What was true")
     # The description of the step in progress, if it has called `narrate`.
     current_sentence = ""
     # What happened before the first step. It is told only if an invariant was broken by then.

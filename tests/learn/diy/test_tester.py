@@ -63,10 +63,19 @@ def test_a_race_is_shown_as_belief_next_to_truth():
     forgetful = mutate("scheduler", (' or self.assumed.get(other["metadata"]["uid"])', ""))
     result = diy.test(forgetful, stage=3)
     assert ("Pod pod-1", "has no node", "on node-2") in result.beliefs
+    assert "What your cache held" in str(result)
     view = result.show()
     assert result.cluster.tell(view.cursor.focus) == "SimpleScheduler picks node-2 for pod pod-2."
     assert "This is the mistake" in view.picture().pieces[0].body
     assert "Before the mistake" in view.back().picture().pieces[0].body
+
+
+def test_a_table_without_a_difference_attributes_nothing_to_the_component():
+    result = diy.test(diy.get_lab("replicaset").starter, stage=1)
+    assert result.beliefs and all(one.believed == one.actual for one in result.beliefs)
+    for text in (str(result), result._repr_html_()):
+        assert "What was true" in text and "What your" not in text
+        assert text.count(result.beliefs[0].actual) == 1
 
 
 def test_a_misspelled_optional_method_is_pointed_out():

@@ -173,6 +173,11 @@ REASONS: dict[str, Reason] = {
         "CronJob {key} is due to run",
         detail="CronJob {key} is due to run, as it is whenever the time matches {schedule}",
     ),
+    DecisionReason.START_LATEST_JOB: Reason(
+        "create {job}",
+        "creates Job {job}",
+        "{count} runs of CronJob {key} are due, and only the latest one starts",
+    ),
     DecisionReason.OVERLAP_JOB: Reason(
         "create {job}",
         "creates Job {job}",

@@ -52,7 +52,7 @@ from kubelab.explain.records.writers import find_request_start
 from kubelab.explain.traffic.own_requests import identify_call
 from kubelab.explain.traffic.probes import DNS_SERVICE
 from kubelab.sim.kernel import Event
-from kubelab.sim.records.reason_names import Reason
+from kubelab.sim.records.reason_names import DecisionReason, Reason
 from kubelab.sim.records.reasons import Hold, Subject
 
 # What a write of each kind changes for apps that do not refer to the object.
@@ -349,7 +349,14 @@ class AppReach(ActionReach):
         source = milestone.source
         if milestone.is_user or self._apps.get_app(subject) != subject:
             return
-        if source and not self.includes(source):
+        is_late = (
+            milestone.decision and milestone.decision.reason == DecisionReason.START_LATEST_JOB
+        )
+        if is_late and REPAIR in self._touched:
+            # A run that makes up for an outage shows its repair, but the regular ones stay out.
+            self._touch(subject)
+            self._apps.long_runs.add(subject)
+        elif source and not self.includes(source):
             self._apps.add(subject, [source])
         elif milestone.cause in self._omitted and subject.kind != "Node":
             self._apps.add(subject, [])

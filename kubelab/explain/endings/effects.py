@@ -35,6 +35,7 @@ def list_effects(story: Comparison) -> list[Effect]:
     running = [app for app in running if not _is_false_recovery(story, app)]
     arrivals = [_build_arrival(story, app) for app in running if not app.problem]
     effects = [*_iter_removals(story), *_iter_brief_jobs(story), *arrivals]
+    effects += _iter_late_runs(story)
     # Workloads matter more than single pods, except for a pod that has just left one.
     effects.sort(key=lambda one: story.get_owner(one.subject).kind == "Pod")
     effects += _list_failures(story, effects)
@@ -188,6 +189,14 @@ def _iter_brief_jobs(story: Comparison) -> Iterator[Effect]:
             fact = Fact(name, {"count": get(job, "status", "succeeded", default=0)})
             fact = _add_delay(story, fact, story.measure_delay(subject))
             yield Effect(EffectKind.GONE, subject, Rank.APP, (fact,))
+
+
+def _iter_late_runs(story: Comparison) -> Iterator[Effect]:
+    """Yield each CronJob that has made up for its missed runs after a repair."""
+    for one in story.milestones if story.undoes_fault else ():
+        if one.decision and one.decision.reason == DecisionReason.START_LATEST_JOB:
+            fact = Fact("latest run", one.decision.values)
+            yield Effect(EffectKind.CHANGED, one.decision.subject, Rank.APP, (fact,))
 
 
 def _list_failures(story: Comparison, results: list[Effect]) -> list[Effect]:

@@ -9,12 +9,17 @@ from collections.abc import Iterator
 
 from kubelab.api.helpers.status_conditions import get_condition, is_condition_true
 from kubelab.api.objects import Obj, get
+from kubelab.control_plane.controllers.cronjob.cronjob_controller import (
+    MAX_MISSED_SCHEDULES,
+    count_due_runs,
+)
 from kubelab.control_plane.controllers.job.completion import is_finished
 from kubelab.explain.endings.comparison import App, Comparison
 from kubelab.explain.endings.record import Fact
 from kubelab.explain.health.inference import get_subject, is_deleted
 from kubelab.explain.index import MAX_SCANNED_EVENTS
 from kubelab.explain.readers.milestone_kinds import MilestoneKind
+from kubelab.sim.kernel import SECOND
 from kubelab.sim.records.reason_names import DecisionReason, Reason
 from kubelab.sim.records.reasons import Decision
 
@@ -77,7 +82,17 @@ class Runs:
             state = Fact("suspended with Jobs" if self.active else "suspended", state.values)
         elif self.active > 1:
             state = Fact("overlapping Jobs", state.values)
+        elif not self.active and (missed := self._count_missed()):
+            bound = Fact("at least") if missed > MAX_MISSED_SCHEDULES else None
+            state = Fact("missed runs", {"count": missed, "bound": bound})
         return state
+
+    def _count_missed(self) -> int:
+        """Count the runs that have not started since the action, or since a later edit."""
+        write, cluster = self.story.writes.get(self.app.subject), self.story.cluster
+        start = cluster.trace[write.event - 1] if write else self.story.action
+        # The controller needs a moment to start a run that has just become due.
+        return count_due_runs(self.app.obj, start.ns, cluster.world.now - SECOND) if start else 0
 
     def iter_details(self) -> Iterator[Fact]:
         yield from self._iter_conflicts()

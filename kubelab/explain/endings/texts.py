@@ -152,6 +152,8 @@ TEXTS = {
     "own run": "{job}, a run of {app}, is complete",
     "active Jobs": "{app} has {count:active Job}",
     "no active Job": "{app} has no active Job until its next run",
+    "missed runs": "{app} has missed {bound}{count:run}",
+    "latest run": "{app} has started only the latest of {count} missed runs",
     "overlapping Jobs": "{app} has {count} Jobs active at the same time",
     "suspended with Jobs": "{app} is suspended, which does not stop its {count:active Job}",
     "good runs": "{since}, {bound}{completed:run} {completed:has|have} completed",

@@ -194,6 +194,7 @@ class DecisionReason(StrEnum):
     COMPLETE_EMPTY_JOB = "complete-empty-job"
     FAIL_JOB = "fail-job"
     START_JOB = "start-job"
+    START_LATEST_JOB = "start-latest-job"
     OVERLAP_JOB = "overlap-job"
     REPLACE_JOB = "replace-job"
     DELETE_OLD_JOB = "delete-old-job"

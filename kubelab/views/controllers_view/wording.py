@@ -62,6 +62,7 @@ ACTIONS: dict[str, str] = {
     DecisionReason.COMPLETE_EMPTY_JOB: "mark it Complete",
     DecisionReason.FAIL_JOB: "mark it Failed",
     DecisionReason.START_JOB: "create a Job",
+    DecisionReason.START_LATEST_JOB: "create a Job",
     DecisionReason.OVERLAP_JOB: "create a Job",
     DecisionReason.ADD_TAINTS: "add {taint} {added}",
     DecisionReason.REMOVE_TAINTS: "remove {taint} {removed}",

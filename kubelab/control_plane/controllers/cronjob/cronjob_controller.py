@@ -111,9 +111,11 @@ class CronJobController(Controller):
             text = f"invalid schedule: {text} : {NEVER_TEXT}"
             self.recorder.event(owner, "Warning", "InvalidSchedule", text)
             return
-        due = self._get_most_recent_schedule_time(owner, schedule, now)
+        due, missed = _find_due_runs(owner, schedule, now, self._get_earliest_ns(owner))
+        if missed > MAX_MISSED_SCHEDULES:
+            self.recorder.event(owner, "Warning", "TooManyMissedTimes", TOO_MANY_TEXT)
         if due is not None:
-            self._start_job(owner, due)
+            self._start_job(owner, due, missed)
         self._requeue_for_next_run(key, schedule, now)
 
     def _requeue_for_next_run(
@@ -156,30 +158,12 @@ class CronJobController(Controller):
             status["active"] = list(active.values())
         return freeze(status)  # type: ignore[no-any-return]
 
-    def _get_most_recent_schedule_time(
-        self, owner: Obj, schedule: cron.Schedule | cron.ConstantDelaySchedule, now: datetime
-    ) -> datetime | None:
-        """Return the most recent scheduled time that has not been run yet, or None."""
-        since = get(owner, "status", "lastScheduleTime") or owner["metadata"]["creationTimestamp"]
-        earliest = parse_timestamp(since)
+    def _get_earliest_ns(self, owner: Obj) -> int:
+        """Return the time before which a run is too late to start."""
         deadline = owner["spec"].get("startingDeadlineSeconds")
-        if deadline is not None:
-            earliest = max(earliest, self.process.now - deadline * SECOND)
-        moment, due, missed = to_datetime(earliest).astimezone(now.tzinfo), None, 0
-        while True:
-            next_time = schedule.next_after(moment)
-            # Python compares two times of one zone by their clocks, which can be set back.
-            if next_time is None or to_ns(next_time) > to_ns(now):
-                break
-            moment = due = next_time
-            missed += 1
-            if missed == MAX_MISSED_SCHEDULES + 1 and isinstance(schedule, cron.Schedule):
-                moment = _skip_missed_times(schedule, moment, now)
-        if missed > MAX_MISSED_SCHEDULES:
-            self.recorder.event(owner, "Warning", "TooManyMissedTimes", TOO_MANY_TEXT)
-        return due
+        return 0 if deadline is None else int(self.process.now - deadline * SECOND)
 
-    def _start_job(self, owner: Obj, due: datetime) -> None:
+    def _start_job(self, owner: Obj, due: datetime, missed: int) -> None:
         """Create the Job for a scheduled time, subject to the concurrency policy."""
         active = get(owner, "status", "active", default=())
         policy = owner["spec"].get("concurrencyPolicy", "Allow")
@@ -227,6 +211,8 @@ class CronJobController(Controller):
         self.note(due=format_timestamp(to_ns(due)))
         if active and policy != "Replace":
             self.decide(DecisionReason.OVERLAP_JOB, job=name, count=len(active))
+        elif 1 < missed <= MAX_MISSED_SCHEDULES:
+            self.decide(DecisionReason.START_LATEST_JOB, job=name, count=missed)
         else:
             self.decide(DecisionReason.START_JOB, job=name, schedule=owner["spec"]["schedule"])
         self.create(freeze(manifest), "on_job_created", format_timestamp(to_ns(due)))
@@ -300,6 +286,32 @@ class CronJobController(Controller):
 def _schedule_fields(owner: Obj) -> tuple[str, str | None]:
     """Return the schedule and time zone of a CronJob."""
     return owner["spec"]["schedule"], owner["spec"].get("timeZone")
+
+
+def count_due_runs(owner: Obj, since_ns: int, until_ns: int) -> int:
+    """Count the runs between two times that have not started. A large count is a lower bound."""
+    try:
+        return _find_due_runs(owner, *_parse_schedule(owner, until_ns), since_ns)[1]
+    except cron.ScheduleError:
+        return 0
+
+
+def _find_due_runs(
+    owner: Obj, schedule: cron.Schedule | cron.ConstantDelaySchedule, now: datetime, since_ns: int
+) -> tuple[datetime | None, int]:
+    """Return the most recent scheduled time that has not been run yet, and how many there are."""
+    since = get(owner, "status", "lastScheduleTime") or owner["metadata"]["creationTimestamp"]
+    earliest = max(parse_timestamp(since), since_ns)
+    moment, due, missed = to_datetime(earliest).astimezone(now.tzinfo), None, 0
+    while True:
+        next_time = schedule.next_after(moment)
+        # Python compares two times of one zone by their clocks, which can be set back.
+        if next_time is None or to_ns(next_time) > to_ns(now):
+            return due, missed
+        moment = due = next_time
+        missed += 1
+        if missed == MAX_MISSED_SCHEDULES + 1 and isinstance(schedule, cron.Schedule):
+            moment = _skip_missed_times(schedule, moment, now)
 
 
 def _skip_missed_times(schedule: cron.Schedule, since: datetime, now: datetime) -> datetime:

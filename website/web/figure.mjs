@@ -169,7 +169,8 @@ export class Figure {
     // The reader may keep stepping while the cluster catches up.
     do {
       place = this.place;
-      model = await cluster.open("figure", { name, ...place, width: this.el.clientWidth });
+      const values = { name, ...place, width: this.el.clientWidth, asks: !this.isStory };
+      model = await cluster.open("figure", values);
     } while (place.step !== this.place.step || place.choice !== this.place.choice);
     const send = model.send,
       hadFocus = this.offer.hasFocus;

@@ -64,9 +64,9 @@ function keeper(family, version, files) {
       if (stored) await Promise.all([response.arrayBuffer(), stored]);
     },
     // Answer a request while its file is still arriving, so that the page can show the progress.
-    respond(event) {
+    respond(event, onFailure) {
       const { found, finished } = share(event.request);
-      event.respondWith(found.then(({ response }) => response));
+      event.respondWith(found.then(({ response }) => response, onFailure));
       event.waitUntil(finished);
     },
     // Copy the unchanged files of earlier versions, and return the addresses of the changed ones.

@@ -46,6 +46,9 @@ function untilSuccess(action) {
 // Saving needs no Python, so it is offered only once the reader has chosen a file to restore.
 function offerReport(box) {
   const el = box.querySelector(".view");
+  // A task's heading is replaced when it goes live.
+  const headings = [...document.querySelectorAll("aside.task h3")];
+  const tasks = headings.map((one) => [one.closest("aside").id, one.innerHTML]);
   let restoreFile;
   const prepareRestore = (restore) => {
     restoreFile = restore;
@@ -55,7 +58,7 @@ function offerReport(box) {
     const { showWork } = await importLive();
     el.replaceChildren();
     const afterRestore = () => dispatchEvent(new Event(RESTORED_EVENT));
-    return showWork(pageAnswers, { el, prepareRestore, afterRestore });
+    return showWork(pageAnswers, { el, tasks, prepareRestore, afterRestore });
   });
   const openReport = untilSuccess(async ({ cluster }) => {
     const connect = await showButtons();

@@ -132,8 +132,8 @@ class LessonCluster extends Cluster {
 }
 
 // Show the buttons under "Your work". Returns the function that hands them over to Python's report.
-export function showWork(answers, options) {
-  const model = new WorkModel(answers);
+export function showWork(answers, { tasks, ...options }) {
+  const model = new WorkModel(answers, tasks);
   render({ model, ...options });
   useCopies((store) => store.get(answers.LAUNCH)).then(
     (copy) => copy || answers.markTasks({}),

@@ -12,7 +12,8 @@ import { element } from "./dom.mjs";
 import { measureDownload } from "./offline.mjs";
 
 const OFFER_MARGIN_PX = 8;
-const NO_PYTHON = "Python could not be downloaded, or this browser cannot run it.";
+const NO_PYTHON =
+  "Python could not be downloaded, or this browser cannot run it. Check your connection.";
 // A download that rounds to 0 MB needs no consent.
 const MAX_UNASKED_BYTES = 500_000;
 export const LIVE_SCRIPT = `./live.mjs${new URL(import.meta.url).search}`;

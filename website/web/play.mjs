@@ -44,7 +44,7 @@ Try kubectl (or k), docker, minikube, vi and curl.
 Tab completes, and help lists the commands.
 `;
 const FAILURE = `Python could not be downloaded, or this browser cannot run it.
-Reload the page to try again. The lessons and the gallery work without it.
+Check your connection, and reload the page. The lessons and the gallery work without it.
 `;
 const RESET = "Delete this cluster and its files?";
 const RESET_TASK = "Delete this cluster? The files that you changed stay with the task.";

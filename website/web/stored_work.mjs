@@ -50,11 +50,19 @@ export async function collectStoredWork(launch, entries) {
 
 // The model of the buttons in work.js. It answers them itself until Python's report takes over.
 export class WorkModel {
-  constructor(answers) {
-    this.answers = answers;
+  // `tasks` has the ID of each task on the page, and its title as HTML.
+  constructor(answers, tasks = []) {
+    Object.assign(this, { answers, tasks });
     this.listeners = new Set();
     const launch = answers.LAUNCH;
-    this.whole = { html: "", launch, fileName: "my-work.zip", isPage: true };
+    this.whole = { html: this.listUnsolved(), launch, fileName: "my-work.zip", isPage: true };
+  }
+
+  // Only Python can tell what a pass earns, so the solved tasks are left to its report.
+  listUnsolved() {
+    const entries = this.answers.readEntries();
+    const unsolved = this.tasks.filter(([id]) => !entries[id]?.passed);
+    return unsolved.map(([, title]) => `<div>○ Task not solved yet: ${title}</div>`).join("");
   }
 
   connect(report) {
@@ -78,6 +86,7 @@ export class WorkModel {
   async send(request, callbacks, buffers) {
     if (this.report) return this.report.send(request, callbacks, buffers);
     const { id, name } = request;
+    this.whole.html = this.listUnsolved();
     if (request.do !== "save") return this.reply({ id, state: this.whole });
     const entries = this.answers.readEntries();
     const { file, warnings } = await collectStoredWork(this.answers.LAUNCH, entries);

@@ -6,6 +6,21 @@ const LIVE_FILES = "{{live}}";
 const LARGE_FILES = "{{large}}";
 const SHARED_QUERY = "{{query}}";
 const SLOW_NETWORK_MS = 3000;
+const NOT_KEPT_PAGE = `<!doctype html><html lang="en"><meta charset="utf-8">
+<meta name="viewport" content="width=device-width"><meta name="color-scheme" content="light dark">
+<title>No connection · kubelab</title>
+<body style="max-width: 36em; margin: 4em auto; padding: 0 1em; font: 17px/1.5 system-ui">
+<h1>This page needs a connection</h1>
+<p>The site cannot be reached, and this browser has no copy of this page. The lessons that you have
+opened before still work, and your work is kept.</p>
+<p><a href="">Try again</a> · <a href="${site.locate("lessons/")}">The lessons</a></p>`;
+
+// A page that is neither kept nor reachable says so, instead of leaving it to the browser's error.
+function explainFailure({ mode }) {
+  if (mode !== "navigate") return undefined;
+  const headers = { "Content-Type": "text/html; charset=utf-8" };
+  return () => new Response(NOT_KEPT_PAGE, { status: 503, headers });
+}
 
 // If one of these downloads fails, the earlier version stays in use.
 async function update() {
@@ -44,7 +59,12 @@ self.addEventListener("message", (event) => {
 });
 self.addEventListener("fetch", (event) => {
   const { request } = event;
-  if (request.method !== "GET" || !site.getDigest(request.url)) return;
-  if (mayBeNewer(request)) event.respondWith(preferNetwork(request));
-  else site.respond(event);
+  if (request.method !== "GET") return;
+  const onFailure = explainFailure(request);
+  if (!site.getDigest(request.url)) {
+    // The gallery's pages are never kept.
+    if (onFailure && request.url.startsWith(site.locate("gallery/")))
+      event.respondWith(fetch(request).catch(onFailure));
+  } else if (mayBeNewer(request)) event.respondWith(preferNetwork(request).catch(onFailure));
+  else site.respond(event, onFailure);
 });

@@ -20,15 +20,17 @@ from kubelab.learn.playground import worker
 from kubelab.learn.saved_work import work, work_file
 from kubelab.learn.saved_work.selection import Scope
 from kubelab.learn.tasks import standing
-from kubelab.learn.tasks.challenge_widget import Challenge, challenge
+from kubelab.learn.tasks.challenge_widget import Challenge, open_challenge
 from kubelab.learn.whatif.menu import open_chosen
 from kubelab.sim.host import storage
 from kubelab.views.core.widgets.widget import LiveView
 
 Message = dict[str, object]
 COPY_NAME = "this browser's copy"
-# These replace a task's sentences about cells and JupyterLab.
+# These replace a task's sentences about folders, cells and JupyterLab.
 PAGE_LABELS = {
+    "earlier_pass": "You solved this task earlier, and that still counts.",
+    "other_seed_files": "This browser keeps its files.",
     "files_location": "Your files are kept in this browser.",
     "newer_work": "This task has other work from a second tab. Reload the page to open it.",
 }
@@ -71,20 +73,23 @@ class LessonPage(worker.Page):
             # Restoring can change files without changing any record.
             self.on_copy()
 
-    def on_figure(self, name: str, step: int = 0, choice: str = "", width: float = 0) -> Message:
+    def on_figure(
+        self, name: str, step: int = 0, choice: str = "", width: float = 0, asks: bool = True
+    ) -> Message:
         """Open a question at the step that the reader of its recording has reached."""
         view = open_chosen(name)
         worker.resume_question(view, step, choice)
+        assert view.desk.experiment is not None
+        view.desk.experiment.was_asked = asks
         # Repeating the prediction must not replace a later one from another tab.
         self.on_answers(self._answers)
         return self._show(name, worker.connect_view(view, width))
 
     def on_task(self, name: str, tab: str = "", width: float = 0) -> Message:
         """Open a task, and repeat the work that has been done on it."""
-        task = challenge(name, tab=tab)
+        task = open_challenge(name, tab, resume=True, labels=PAGE_LABELS)
         if not isinstance(task, Challenge):
             raise ValueError(task.plain())
-        task.labels.update(PAGE_LABELS)
         task.show_outcome()
         return self._show(name, worker.connect_view(task.view, width))
 

@@ -73,6 +73,13 @@ def challenge(id: str | os.PathLike[str], *, tab: str = "", resume: bool = True)
     Example:
         >>> task = learn.challenge("cka/node-port")
     """
+    return open_challenge(id, tab, resume=resume, labels={})
+
+
+def open_challenge(
+    id: str | os.PathLike[str], tab: str, *, resume: bool, labels: Mapping[str, str]
+) -> Renderable:
+    """Like `challenge`, but for a host that has some labels of its own."""
     from kubelab.views.dashboard_view.tabs import TABS
 
     todo = "use the ID exactly as the notebook shows it"
@@ -87,7 +94,8 @@ def challenge(id: str | os.PathLike[str], *, tab: str = "", resume: bool = True)
             return Note(f"{id} is not a single task", f'open it with practice("{id}")')
         problem = saved_notebooks.adopt_saved_work()
         seed = previews.choose_seed(item.id)
-        task = Challenge(PracticeSession([(pack, name)], seed, in_workbench=True), tab, resume)
+        sitting = PracticeSession([(pack, name)], seed, in_workbench=True)
+        task = Challenge(sitting, tab, resume, labels)
         task.session.has_notebooks_seed = seed != student.get_seed()
         task.alert = f"{problem} {task.alert}".strip()
         return task
@@ -114,13 +122,20 @@ def _mark_up(html: str) -> str:
 class Challenge(Renderable):
     """A task, its cluster and the workbench on it."""
 
-    def __init__(self, sitting: PracticeSession, tab: str = "", resume: bool = True) -> None:
+    def __init__(
+        self,
+        sitting: PracticeSession,
+        tab: str = "",
+        resume: bool = True,
+        labels: Mapping[str, str] | None = None,
+    ) -> None:
         from kubelab.views.dashboard_view.tabs import FALSE_LEADS
 
         self.sitting, self.item, self.id = sitting, sitting.item, sitting.item.id
         self.cluster: Cluster = sitting.stage.cluster
         self.session = TaskSession(sitting, in_workbench=True)
         self.labels, self.journal, self._tab = self.session.labels, self.session.journal, tab
+        self.labels.update(labels or {})
         # What the answer to the page's current request holds besides the state.
         self._reply: dict[str, object] = {}
         # The buttons that answer the question in the alert.
@@ -193,6 +208,7 @@ class Challenge(Renderable):
     def hint(self) -> Renderable:
         """Reveal the next hint, and return all that have been revealed."""
         self.session.run_command("hint")
+        self._shows_files = False
         self._redraw()
         return TextOutput(*self._list_hints(self.sitting.entry.hinted_goal))
 

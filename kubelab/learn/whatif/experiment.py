@@ -175,7 +175,7 @@ class QuestionExperiment:
         self.start = len(stage.cluster.history.inputs)
         self.end: int | None = None
         self.decided_ns = 0
-        self.has_given_verdict = False
+        self.has_given_verdict, self.was_asked = False, True
         self._verdict_event = 0
         self._advice: Advice | None = None
         self.results: list[CommandResult] = []
@@ -217,6 +217,7 @@ class QuestionExperiment:
 
     def run(self, view: View, choice: str = "") -> None:
         self.choice = choice and require_one_of(choice, list(self.item.lettered), "the answer")
+        self.was_asked = True
         self.begin(view)
         latest.remember(self.item.id, view.cluster)
         if self.choice and len(self.answer) == 1:
@@ -375,6 +376,8 @@ class QuestionExperiment:
         self, view: View, state: Mapping[str, object], *, is_preview: bool
     ) -> Mapping[str, object]:
         has_verdict = "answer" in state
+        if not self.was_asked and "options" not in state:
+            state = {}
         if not (has_verdict or self._has_moved_on(view)):
             return state
         labels = [control.label for control in view.drawn_controls.values()]

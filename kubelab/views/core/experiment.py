@@ -25,6 +25,8 @@ class Experiment(Protocol):
     # The number of the cluster's inputs after the commands, or None until they have run.
     end: int | None
     has_given_verdict: bool
+    # False if the story was played without its question, which then gets no answer either.
+    was_asked: bool
     # The pod in `subject`, without a node or a status, if the commands have yet to create it.
     announced_pod: Obj | None
     # The key of the Service whose rules the commands change, if they send no request.

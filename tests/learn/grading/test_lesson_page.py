@@ -247,3 +247,23 @@ def test_an_idle_tab_follows_every_change_in_another(open_tab, has_written):
         assert idle.read_task()["texts"] == busy.read_task()["texts"] != {}
     # It has nothing to send back.
     assert idle.copy["loaded"] != busy.copy["digest"]
+
+
+def test_a_page_mentions_an_earlier_pass_without_a_folder(open_tab):
+    tab = open_tab("page")
+    tab.solve(TASK)
+    tab.send("task", do="save", name="notes.yaml", text="# mine")
+    tab.type("kubectl create namespace later")
+    tab = open_tab("reloaded", tab.copy)
+    tab.open("task", TASK)
+    alert = tab.read_task()["alert"]
+    assert lesson_page.PAGE_LABELS["earlier_pass"] in alert and "folder" not in alert
+
+
+def test_a_story_that_was_played_without_its_question_gets_no_answer(open_tab):
+    tab = open_tab("page")
+    asked, played = (
+        tab.open("figure", "tour/deploy", step=1000, asks=asks)["head"]["experiment"]
+        for asks in (True, False)
+    )
+    assert asked["answer"] and played == {"suggestion": asked["suggestion"]}

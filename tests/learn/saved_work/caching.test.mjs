@@ -45,7 +45,7 @@ async function install(path = "/fall/") {
     return new Response(readFileSync(`${server.version}/${name}`.replace(/\/$/, "/index.html")));
   }
   runInNewContext(readFileSync(`${server.version}/sw.js`, "utf8"), {
-    ...{ URL, Request, caches, fetch, crypto: (await import("node:crypto")).webcrypto },
+    ...{ URL, Request, Response, caches, fetch, crypto: (await import("node:crypto")).webcrypto },
     location: `${scope}sw.js`,
     registration: { scope },
     self: { addEventListener: (type, listener) => (listeners[type] = listener) },
@@ -65,8 +65,9 @@ async function install(path = "/fall/") {
   return {
     visit: (isLive) => dispatch("message", { data: { files: [LESSON, "gallery.mjs"], isLive } }),
     async get(name) {
-      const request = { method: "GET", url: scope + name, mode: name === LESSON && "navigate" };
-      return (await dispatch("fetch", { request })).text();
+      const mode = name.endsWith("/") && "navigate";
+      const request = { method: "GET", url: scope + name, mode };
+      return (await dispatch("fetch", { request }))?.text();
     },
   };
 }
@@ -77,6 +78,18 @@ test("a visited lesson opens offline, and costs no Python", async () => {
   assert.deepEqual(server.sent, [LESSON, "gallery.mjs"]);
   server.version = null;
   assert.equal(await worker.get(LESSON), "old");
+});
+
+test("a page that is not kept says that it needs a connection, and a script just fails", async () => {
+  const worker = await install();
+  const pages = [LESSON, "play/", "gallery/"];
+  server.version = null;
+  for (const name of pages) assert.match(await worker.get(name), /needs a connection/);
+  await assert.rejects(worker.get("gallery.mjs"));
+  // The manual and the notebooks have workers of their own.
+  assert.equal(await worker.get("manual/"), undefined);
+  server.version = "old";
+  for (const name of pages) assert.match(await worker.get(name), /^(old|same)$/);
 });
 
 test("an update downloads the small files that changed, and keeps the unchanged ones", async () => {

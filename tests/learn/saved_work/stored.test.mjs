@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { browser, released, resetBrowser } from "./fake_browser.mjs";
-import { collectStoredWork } from "./stored_work.mjs";
+import { collectStoredWork, WorkModel } from "./stored_work.mjs";
 import { readMember, readZip } from "./zip.mjs";
 
 const ANSWERS = { "etcd/race": { key: "b", right: true, first: { key: "a", right: false } } };
@@ -56,4 +56,17 @@ test("a damaged file is reported, and the answers are still saved", async () => 
 
 test("there is no file without work", async () => {
   assert.deepEqual(await collect(null, { "tour/spread": {} }), { data: undefined, warnings: [] });
+});
+
+test("a tab without Python names the page's unsolved tasks, and follows another tab", async () => {
+  const entries = { "ops/a": { passed: false }, "ops/b": { passed: true } };
+  const tasks = ["a", "b", "c"].map((name) => [`ops/${name}`, `Task ${name}`]);
+  const model = new WorkModel({ LAUNCH: "site", readEntries: () => entries }, tasks);
+  const listUnsolved = ({ html }) => html.match(/(?<=not solved yet: )Task ./g);
+  assert.deepEqual(listUnsolved(model.get("whole")), ["Task a", "Task c"]);
+  entries["ops/a"].passed = true;
+  let reply;
+  model.on("msg:custom", (content) => (reply = content));
+  await model.send({ do: "refresh" });
+  assert.deepEqual(listUnsolved(reply.state), ["Task c"]);
 });

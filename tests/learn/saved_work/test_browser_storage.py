@@ -49,6 +49,7 @@ def test_the_service_worker(node, tmp_path):
         site = tmp_path / version
         texts = dict.fromkeys(("playground.zst", "gallery.mjs", "lessons/tour/index.html"), version)
         texts |= dict.fromkeys(("pyodide/pyodide.asm.wasm", "site.css"), "same")
+        texts |= dict.fromkeys(("play/index.html", "gallery/index.html"), "same")
         for name, text in texts.items():
             frame.write(site / name, text)
         service_workers.write_service_worker(site)

@@ -120,6 +120,25 @@ def test_the_live_front_page_shows_its_command_line_on_a_small_laptop(visit):
     assert all(is_in_sight(player.locator(one)) for one in (".kl-console", ".kl-headline"))
 
 
+def test_the_live_front_page_answers_no_question(visit):
+    visitor = visit(viewport=LAPTOP, reduced_motion="reduce")
+    visitor.page.goto(visitor.served)
+    player = visitor.page.locator(".player.shown")
+    player.locator(".kl-drawing svg").wait_for()
+    player.locator(".kl").press("End")
+    go_live(player, player.get_by_role("link", name="Try it live"))
+    player.locator(".kl-suggestion").wait_for()
+    assert not player.locator(".kl-answer").count()
+
+
+def test_the_buttons_name_an_unsolved_task_without_python(visit):
+    visitor = visit(viewport=LAPTOP, reduced_motion="reduce")
+    visitor.page.goto(f"{visitor.served}lessons/scheduler/")
+    visitor.page.locator("#your-work").get_by_text(
+        "Task not solved yet: Get the trainer"
+    ).wait_for()
+
+
 def test_a_reader_edits_the_corefile_and_sees_the_line_that_decides(visit):
     visitor = visit(viewport={"width": 1366, "height": 650}, reduced_motion="reduce")
     visitor.page.goto(f"{visitor.served}lessons/dns/")

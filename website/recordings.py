@@ -8,13 +8,13 @@ from html import escape
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from kubelab.learn.decks.markup import render_code_spans
 from kubelab.learn.whatif import menu
 from kubelab.learn.whatif.files import read_script_files
 from kubelab.sim.host.gc_pause import pause_gc
 from kubelab.views.core.drawing.palette import DARK, LIGHT
 from kubelab.views.core.drawing.picture import Picture
 from kubelab.views.core.exports import export
+from kubelab.views.core.exports.still import render_code_spans
 from website import frame
 
 # The least width of a page at which each recording is shown, and the width at which it is drawn.

@@ -12,7 +12,7 @@ from itertools import accumulate
 
 from kubelab.learn.decks.execution import to_data_url
 from kubelab.learn.decks.records import Answer, Frame, Question
-from kubelab.views.core.exports.still import format_spans
+from kubelab.views.core.exports.still import format_spans, render_code_spans
 
 LOCAL_LINK = re.compile(r"!?\[([^\]]+)\]\((?!https?:)[^)]+\)")
 # Longer listings would be too small to read from the back of a room.
@@ -27,11 +27,6 @@ def render_markdown(text: str) -> str:
     import mistune
 
     return str(mistune.create_markdown(plugins=["table"])(LOCAL_LINK.sub(r"\1", text)))
-
-
-def render_code_spans(text: str) -> str:
-    """Escape plain text, and show the parts between backticks as code."""
-    return re.sub(r"`([^`]+)`", r"<code>\1</code>", escape(text))
 
 
 def render_image(url: str, alt: str) -> str:
@@ -169,19 +164,13 @@ def render_conclusion(answer: Answer, conclusion: str) -> str:
     return f'<p class="correct">✓ {option}</p><div class="conclusion">{text}</div>'
 
 
-def _render_spans(spans: list[tuple[str, str]]) -> str:
-    return "".join(
-        format_spans([span]) if span[1] else render_code_spans(span[0]) for span in spans
-    )
-
-
 def render_frames(frames: list[Frame]) -> str:
     """Render a view's frames, each above a track with the chapters that have happened so far."""
     html, strip = "", ""
     for frame in frames:
         strip += f"<li>{escape(frame['label'])}</li>" if frame["label"] and frames[1:] else ""
         image = render_image(to_data_url(frame["svg"].encode(), "image/svg+xml"), frame["alt"])
-        what, why = (_render_spans(spans) for spans in frame["headline"])
+        what, why = (format_spans(spans) for spans in frame["headline"])
         html += (
             f"<figure><figcaption><b>{what}</b> {why}</figcaption>{image}"
             f'<pre class="commands">{escape(frame["evidence"])}</pre>'

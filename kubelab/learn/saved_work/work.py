@@ -345,8 +345,9 @@ def restore(work: Work, name: str, is_in_jupyter: bool = True) -> WorkReport:
     if work.seed:
         unused = f"The file's seed, {work.seed}, was not restored, because you have set another."
         lines.append(f"Your seed is {work.seed}." if has_seed else unused)
-    if is_in_jupyter and work.entries:
-        lines.append("If a task does not show this work yet, run its cell again.")
+    if is_in_jupyter and work.entries.keys() - {*tasks.outdated, student.SEED_ENTRY}:
+        which = "another" if tasks.outdated else "a"
+        lines.append(f"If {which} task does not show this work yet, run its cell again.")
     if is_in_jupyter and any(file.endswith(".ipynb") and file not in copies for file in work.files):
         lines.append(
             "If an open notebook lacks your work, choose File > Reload Notebook from Disk. If "
@@ -374,10 +375,9 @@ def _describe_tasks(tasks: Outcome) -> list[str]:
         f"{task} has changed in both places. {opened[opens]} is open, and My files has the other."
         for task, opens in tasks.diverged.items()
     ]
-    lines += [
-        f"Your work on {file} is newer here, so the saved text is kept as {to}."
-        for file, to in tasks.outdated.items()
-    ]
+    for task, files in tasks.outdated.items():
+        kept = f" The first version of {join_names(files)} in My files is the saved one."
+        lines.append(f"Your work on {task} is newer here, and stays open.{kept if files else ''}")
     lines = _shorten(lines)
     if tasks.replaced and not any(tasks.diverged.values()):
         count = pluralize(len(tasks.replaced), "file")

@@ -614,12 +614,13 @@ class TaskSession(TaskCommands):
     def describe_files(self) -> dict[str, object]:
         """Return the state that `versions.js` displays."""
         labels, location, versions = self.labels, self.folder.location, self.list_versions()
+        files = self.folder.read()
         notes = [labels.fill("files_location", folder=location)] if location else []
         return {
             "note": " ".join(notes if versions else [*notes, labels["no_versions"]]),
             "title": labels["versions"],
             "restore": labels["restore_version"],
-            "versions": [offer.to_json() for offer in versions],
+            "versions": [offer.to_json(files, labels) for offer in versions],
         }
 
     @property

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import suppress
+from difflib import SequenceMatcher
 from typing import NamedTuple
 
 from kubelab.api.formats.manifests import decode_file
@@ -20,6 +21,7 @@ from kubelab.learn.tasks.unrestored import NotebookWork
 from kubelab.tools.terminal.session import make_printable
 
 MAX_PREVIEW_LENGTH = 4_000
+MAX_QUOTED_LENGTH = 24
 
 
 class Offer(NamedTuple):
@@ -34,11 +36,36 @@ class Offer(NamedTuple):
     attempt: Attempt | None = None
     work: sides.Side | NotebookWork | None = None
 
-    def to_json(self) -> dict[str, object]:
-        """Return what `versions.js` shows."""
+    def to_json(self, files: Mapping[str, str], labels: Labels) -> dict[str, object]:
+        """Return what `versions.js` shows, with the lines that differ from the present file's."""
         text = self.text[:MAX_PREVIEW_LENGTH] + ("…" if self.text[MAX_PREVIEW_LENGTH:] else "")
-        label = make_printable(self.label)
-        return {"key": self.key, "label": label, "time": self.time, "text": make_printable(text)}
+        label, changed = self.label, list[int]()
+        if self.name in files:
+            changed, is_added, line = _compare(files[self.name], self.text)
+            # The versions of one file have nothing else to tell them apart but their times.
+            if line and label == self.name:
+                key = "version_with" if is_added else "version_without"
+                label = labels.fill(key, name=self.name, line=line)
+        texts = {"label": make_printable(label), "text": make_printable(text)}
+        return {"key": self.key, "time": self.time, "changed": changed, **texts}
+
+
+def _compare(present: str, earlier: str) -> tuple[list[int], bool, str]:
+    """Return the indexes of an earlier text's own lines, whether it has any, and one to quote."""
+    new, old = (text[:MAX_PREVIEW_LENGTH].split("\n") for text in (present, earlier))
+    edits = [one for one in SequenceMatcher(None, new, old).get_opcodes() if one[0] != "equal"]
+    changed = [index for *_, start, end in edits for index in range(start, end)]
+    added = [old[index].strip() for index in changed if old[index].strip()]
+    missing = [line.strip() for _, start, end, *_ in edits for line in new[start:end]]
+    line = next(filter(None, added or missing), "")
+    if len(line) > MAX_QUOTED_LENGTH:
+        # A long line is quoted from shortly before the place where it begins to differ.
+        pairs = zip(line, missing[0] if added and missing else "", strict=False)
+        same = next((at for at, (own, other) in enumerate(pairs) if own != other), 0)
+        start = max(0, min(same - MAX_QUOTED_LENGTH // 2, len(line) - MAX_QUOTED_LENGTH))
+        end = start + MAX_QUOTED_LENGTH
+        line = "…" * bool(start) + line[start:end] + "…" * (end < len(line))
+    return changed, bool(added), line
 
 
 def list_offers(folder: TaskFolder, attempt: Attempt, labels: Labels) -> list[Offer]:

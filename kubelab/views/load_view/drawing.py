@@ -162,7 +162,11 @@ def _draw_chart(picture: Picture, chart: Chart, name: str, data: Frame) -> None:
             # The headline can describe a much later moment than the load's last figures.
             units[name] = f"{{:g}} at {format_elapsed_time(data['ended'])}"
         text, ink = units[name].format(values[name]), "muted"
-        if name == "requests" and values["errors"] and chart.h < CHARTS[name][1]:
+        if name == "requests" and "ended" in data and not data["rps"]:
+            # The last second of a stopped load is incomplete, and its count is no rate.
+            text = f"none after {format_elapsed_time(data['ended'])}"
+            text = text if measure_text(text, 13) <= chart.x - 6 else "none now"
+        elif name == "requests" and values["errors"] and chart.h < CHARTS[name][1]:
             # A low chart has no third line for the failures.
             text, ink = f"{values['errors']} of {values[name]} fail", "deep-alarm"
         body += draw_label(0, 28, text, chart.x - 6, fill=ink)

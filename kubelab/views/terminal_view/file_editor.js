@@ -5,6 +5,7 @@
 const INDENT = "  ";
 const CHECK_DELAY_MS = 700;
 const DRAWN_LINES = 150;
+const ROUNDING_PX = 2;
 const YAML_LINE = /^([ -]*)([\w./-]+(?=:(?: |$)))?(.*?)((?<!\S)#[^"']*|(?<=^ *)#.*)?$/s;
 const KEYS_HELP = "Tab indents, and Shift+Tab unindents. To leave, press Escape and then Tab.";
 
@@ -102,11 +103,13 @@ export class FileEditor {
   }
 
   draw() {
-    const { scrollTop, scrollLeft } = this.input;
+    const { scrollTop, scrollLeft, offsetWidth, clientWidth } = this.input;
     const height = this.getLineHeight();
     const first = Math.floor(scrollTop / height);
     this.lines.style.top = `${first * height - scrollTop}px`;
     this.lines.style.textIndent = `${-scrollLeft}px`;
+    // The ellipsis has to stay clear of the scroll bar, and of a line that ends right at the edge.
+    this.lines.style.right = `${offsetWidth - clientWidth - ROUNDING_PX}px`;
     this.lines.replaceChildren();
     const visible = this.text.split("\n", first + DRAWN_LINES).slice(first);
     for (const [at, text] of visible.entries()) {

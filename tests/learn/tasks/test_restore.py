@@ -386,3 +386,35 @@ def test_every_task_cell_of_the_course_can_run_first():
     sources = ["".join(cell["source"]) for book in books for cell in book["cells"]]
     calls = [call for one in sources if (call := re.search(r"(?m)^(challenge|practice)\(", one))]
     assert calls and all(f"from kubelab.learn import {call[1]}" in call.string for call in calls)
+
+
+def test_restore_says_which_work_is_newer_here_and_where_the_saved_text_is(go):
+    task = learn.challenge(ID)
+    save(task, WRONG)
+    older = pack("older.zip")
+    assert "newer" not in restore(older)
+    enter(task, "kubectl create namespace later")
+    report = restore(older)
+    assert f"Your work on {ID} is newer here, and stays open.\n" in f"{report}\n"
+    assert "run its cell again" not in report
+    for text in (f"{WRONG}# between\n", RIGHT):
+        save(task, text)
+    assert f"The first version of {NAME} in My files is the saved one." in restore(older)
+    assert list_offered(task)[:2] == [WRONG, f"{WRONG}# between\n"]
+
+
+def test_restore_says_that_commands_are_newer_in_a_task_without_files(go):
+    task = learn.challenge("ops-access/team")
+    enter(task, "kubectl create namespace first")
+    older = pack("older.zip")
+    enter(task, "kubectl create namespace second")
+    assert "Your work on ops-access/team is newer here, and stays open." in restore(older)
+
+
+def test_my_files_tells_versions_apart_by_what_differs_from_the_present_file(go):
+    task = learn.challenge(ID)
+    for text in ("a: 1\nb: 2\n", "a: 1\nb: 3\nc: 4\n", "a: 1\nb: 2\nc: 4\n"):
+        save(task, text)
+    other, shorter = task.session.describe_files()["versions"][:2]
+    assert (other["label"], other["changed"]) == (f"{NAME}, with “b: 3”", [1])
+    assert (shorter["label"], shorter["changed"]) == (f"{NAME}, without “c: 4”", [])

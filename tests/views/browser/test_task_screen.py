@@ -224,3 +224,34 @@ def test_an_error_goes_with_its_cause_and_a_failed_check_keeps_the_text(tab, tas
     tab.type("kubectl delete -f shop/pod.yaml")
     problem.wait_for(state="detached")
     assert not tab.page.locator("[data-wrong]").count()
+
+
+@pytest.mark.sweep
+def test_long_lines_refusals_and_versions_can_be_read_on_a_small_laptop(tab):
+    tab.page.set_viewport_size({"width": 980, "height": 529})
+    task = learn.challenge("app-autoscaling/rush")
+    tab.show(task.view.widget, width=960).press("hpa.yaml")
+    line = tab.page.locator(".ke-lines > div:visible", has_text="scaleTargetRef")
+    assert line.evaluate("one => one.scrollWidth > one.clientWidth")
+    assert line.evaluate("one => getComputedStyle(one).textOverflow") == "ellipsis"
+    text = tab.type("stop controller-manager").page.locator(".kl-refusal-text")
+    assert text.evaluate("one => one.scrollHeight <= one.clientHeight + 1")
+    tab.press("Dismiss")
+    for target in (60, 70):
+        tab.type(f"sed -i 's/Utilization: ../Utilization: {target}/' web/hpa.yaml")
+    tab.page.get_by_text("More", exact=True).click()
+    preview = tab.press("My files").page.locator(".klq-versions pre")
+    assert "Utilization: 60" in tab.page.locator(".klq-versions option").first.text_content()
+    frame, mark = preview.bounding_box(), preview.locator("mark").bounding_box()
+    assert "Utilization: 60" in preview.locator("mark").inner_text() and frame["height"] > 120
+    assert frame["y"] <= mark["y"] <= frame["y"] + frame["height"] - mark["height"]
+    hint = tab.press("Hint").page.locator(".kl-task-side p", has_text="Hint")
+    assert hint.is_visible() and not preview.is_visible()
+
+
+@pytest.mark.sweep
+def test_a_headline_shows_code_without_its_backticks(tab):
+    view = learn.what_if("app-jobs/helper")
+    tab.show(view.widget, width=960).press("Skip").press("Skip to the end of the story")
+    assert tab.page.locator(".kl-because code").inner_text() == "restartPolicy: Always"
+    assert "`" not in tab.page.locator(".kl-sentence").inner_text()

@@ -206,6 +206,7 @@ def test_a_stopped_load_says_when_its_results_end_and_marks_no_later_event(quiet
     assert any("results end" in p.body for p in pieces(view, "note/"))
     assert "set_rate(0)" in pieces(view, "note/latency")[0].body
     assert " at 0:" in pieces(view, "value/pods")[0].body
+    assert "none after 0:" in pieces(view, "value/requests")[0].body
     assert {marker["label"] for marker in view.frame["markers"]} == {"rate"}
 
 

@@ -22,7 +22,7 @@ options:
   because: The autoscaler is only an object. The loop that sets replicas runs in the controller manager.
 - say: CPU is measured, and replicas stays 1.
   when: {shows: 'web-\S+ +\d+m.*web +1/1'}
-  because: The kubelet and metrics-server still measure, but the HPA controller is not there to act.
+  because: The kubelet and metrics-server still measure, but no HPA controller reads it, so the map has no CPU bar.
 - say: CPU is not measured, and replicas stays 1.
   when: {shows: 'web +1/1', lacks: 'web-\S+ +\d+m'}
   because: The kubelet and metrics-server do the measuring, and neither is part of the controller manager.

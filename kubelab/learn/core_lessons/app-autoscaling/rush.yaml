@@ -4,7 +4,7 @@ minutes: 10
 manifests: web
 text: |
   The autoscaler of `web` does not work. Edit both files in `web/`, so that it keeps between 2 and 10 pods.
-  At lunch, the app uses 1200m of CPU in total, which about five pods should share. Applying the files again must not reset the number of pods.
+  At lunch, the app uses 1200m of CPU in total, which about five pods should share at the target of 50%. Applying the files again must not reset the number of pods.
 files: [web/deployment.yaml, web/hpa.yaml]
 start:
   nodes: 2

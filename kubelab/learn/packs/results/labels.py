@@ -112,6 +112,8 @@ DEFAULT_LABELS = {
     "no_versions": "There are no earlier versions.",
     "versions": "Earlier versions",
     "starting_file": "{name}, the starting file",
+    "version_with": "{name}, with “{line}”",
+    "version_without": "{name}, without “{line}”",
     "attempt": "The cluster of another attempt (commands: {count})",
     "side": "Other work, with its files and its cluster (changes: {count})",
     "notebook_side": "This notebook's files and cluster (changes: {count})",

@@ -135,6 +135,11 @@ def _describe_pod(pod: Obj, outages: Outages) -> PodRow:
     if (component or hosts) in outages.stopped and state not in ("unknown", "failed", "leaving"):
         state, word = "failed", "stopped"
     status = "not ready" if (state, word) == ("working", "Running") else word
+    if word == "NotReady":
+        # kubectl's word for a pod in which some containers have completed and others still run.
+        containers = get(pod, "status", "containerStatuses", default=())
+        running = sum("running" in (one.get("state") or ()) for one in containers)
+        status = f"{running} of {len(containers)} running"
     is_rejected = (
         state == "waiting" and get_condition(pod, "PodScheduled").get("reason") == "Unschedulable"
     )

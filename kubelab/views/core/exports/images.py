@@ -30,6 +30,7 @@ from kubelab.views.core.drawing.picture import (
     shift_path,
 )
 from kubelab.views.core.exports.export import choosing_steps, iter_states
+from kubelab.views.core.exports.still import CODE_SPAN
 from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.view import View
 
@@ -231,7 +232,8 @@ def _draw_caption(headline: list[list[tuple[str, str]]], width: float) -> tuple[
     markup, y = "", -5
     for spans, size, fill in zip(headline, (19, 14), ("ink", "muted"), strict=True):
         lines, is_bold = "", fill == "ink"
-        for line in wrap_text("".join(text for text, _ in spans), width, size, is_bold):
+        words = CODE_SPAN.sub(r"\1", "".join(text for text, _ in spans))
+        for line in wrap_text(words, width, size, is_bold):
             y += size + 5
             lines += draw_text(0, y, line, size=size, fill=fill, bold=is_bold)
         start, bracket, rest = lines.partition(">")

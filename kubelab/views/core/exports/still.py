@@ -6,6 +6,7 @@ same frame always produces the same bytes, so that stored outputs can be compare
 
 from __future__ import annotations
 
+import re
 from base64 import b64encode
 from html import escape
 from typing import Any
@@ -16,6 +17,7 @@ from kubelab.views.core.drawing.picture import FONT
 STILL_NOTE = "This is a still picture. Run the cell to get Step and the other controls."
 # The value of KUBELAB_STILL with which the outputs of the course's notebooks are stored.
 FOR_NOTEBOOK = "notebook"
+CODE_SPAN = re.compile("`([^`]+)`")
 
 
 def render_bundle(state: dict[str, Any], note: str = STILL_NOTE) -> dict[str, str]:
@@ -79,9 +81,14 @@ def format_spans(spans: list[tuple[str, str]]) -> str:
     return "".join(
         f'<span style="color: {LIGHT[f"deep-{tone}"]}">{escape(text)}</span>'
         if tone
-        else escape(text)
+        else render_code_spans(text)
         for text, tone in spans
     )
+
+
+def render_code_spans(text: str) -> str:
+    """Escape plain text, and show the parts between backticks as code."""
+    return CODE_SPAN.sub(r"<code>\1</code>", escape(text))
 
 
 def format_sentence(said: dict[str, Any]) -> str:

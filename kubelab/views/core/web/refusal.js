@@ -23,14 +23,14 @@ export function createRefusal(root, parts, send) {
   }
   function coverHeadline() {
     const { offsetLeft, offsetTop, offsetWidth, offsetHeight } = parts.headline;
-    const lengths = {
-      left: offsetLeft,
-      top: offsetTop,
-      width: offsetWidth,
-      "min-height": offsetHeight,
-      "--headline": offsetHeight,
-    };
+    // Beside a task's files, the headline shares its row with some links.
+    const links = root.querySelector(".kl-to-bench");
+    const linksEnd = links?.offsetWidth ? links.offsetLeft + links.offsetWidth : 0;
+    const width = Math.max(offsetWidth, linksEnd - offsetLeft);
+    const lengths = { left: offsetLeft, width, "min-height": offsetHeight };
     for (const [name, value] of Object.entries(lengths)) box.style.setProperty(name, `${value}px`);
+    // A long error grows upward, so that the picture stays in sight.
+    box.style.top = `${Math.max(0, offsetTop + offsetHeight - box.offsetHeight)}px`;
   }
   // Step and End tell why a command has failed, so the error keeps clear of them.
   function placeNear(anchor) {

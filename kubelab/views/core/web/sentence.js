@@ -1,9 +1,13 @@
 // The headline above the picture: what happened, and why.
 
 import { button, keepNamesWhole, make } from "./dom.js";
+import { renderInlineCode } from "./markup.js";
 import { markTerms } from "./terms.js";
 
-const markWords = (text) => markTerms(text).flatMap(keepNamesWhole);
+const CODE_SPAN = /`([^`]+)`/;
+const markPart = (text, at) =>
+  at % 2 ? make("code", { text }) : markTerms(text).flatMap(keepNamesWhole);
+const markWords = (text) => text.split(CODE_SPAN).flatMap(markPart);
 
 function colorSpans(spans) {
   return spans.flatMap(([text, tone]) =>
@@ -18,7 +22,7 @@ function buildDetails(text) {
   const list = make(
     "ul",
     { class: "kl-ending-details", hidden: "" },
-    ...text.split("\n").map((line) => make("li", { text: line })),
+    ...text.split("\n").map((line) => make("li", {}, ...renderInlineCode(line))),
   );
   const show = (isOpen) => {
     list.hidden = !isOpen;

@@ -10,6 +10,7 @@ from kubelab.learn.decks import markup
 from kubelab.learn.decks.records import Answer, Slide
 from kubelab.learn.packs.course import WORKBENCH_TAG
 from kubelab.learn.packs.items import Item
+from kubelab.views.core.exports.still import render_code_spans
 
 # How much longer than an ordinary slide a vote, a section of tasks and an open workbench take.
 VOTE_WEIGHT, TASK_WEIGHT, WORKBENCH_WEIGHT = 1, 6, 4
@@ -69,8 +70,7 @@ def render_plan(
 
 def _render_notes(notes: Mapping[str, str]) -> str:
     lines = (
-        f"<p><b>{escape(label)}:</b> {markup.render_code_spans(text)}</p>"
-        for label, text in notes.items()
+        f"<p><b>{escape(label)}:</b> {render_code_spans(text)}</p>" for label, text in notes.items()
     )
     return f"<h2>Teaching notes</h2>{''.join(lines)}"
 
@@ -104,10 +104,10 @@ def _render_vote(answer: Answer, is_optional: bool) -> str:
     """Render a question with its answer, and with its first wrong option as the likely mistake."""
     question, correct = answer["question"], answer["correct"]
     mark = "<b>[Can be skipped]</b> " if is_optional else ""
-    lines = [mark + markup.render_code_spans(question["text"])]
+    lines = [mark + render_code_spans(question["text"])]
     if correct is not None:
         lines.append(f"<b>Answer: {markup.render_option(question, correct)}</b>")
     mistake = 1 if correct == 0 else 0
-    reply = markup.render_code_spans(answer["feedback"][mistake])
+    reply = render_code_spans(answer["feedback"][mistake])
     lines.append(f"Likely mistake: {markup.render_option(question, mistake)} <i>{reply}</i>")
     return f"<p>{'<br>'.join(lines)}</p>"

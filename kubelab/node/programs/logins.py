@@ -23,6 +23,14 @@ SCHEMES = {
     "mongodb": ("mongo", 27017, ""),
     "redis": ("redis", 6379, ""),
 }
+# Of any other protocol, only the connection is simulated. These have a usual port.
+OTHER_URL = re.compile(r"(?!(?:https?|tcp)://)([a-z][a-z0-9+.:-]{0,40})://", re.IGNORECASE)
+OTHER_PORTS = {
+    "amqp": 5672, "amqps": 5671, "rediss": 6379, "nats": 4222, "kafka": 9092, "mqtt": 1883,
+    "mqtts": 8883, "memcached": 11211, "smtp": 25, "smtps": 465, "ldap": 389, "ldaps": 636,
+    "ws": 80, "wss": 443, "mongodb+srv": 27017, "jdbc:postgresql": 5432, "jdbc:mysql": 3306,
+    "jdbc:mariadb": 3306,
+}  # fmt: skip
 # libpq and JDBC also take a login from the options, in which an `@` ends no password.
 LOGIN_OPTIONS = re.compile(r"[?;&]\w{0,20}(?:user|pass|pwd)\w{0,20}=.*", re.IGNORECASE | re.DOTALL)
 
@@ -83,19 +91,22 @@ class LoginResult(NamedTuple):
 
 
 class DatabaseUrl(NamedTuple):
-    """A parsed URL. `shown` is the URL without its password and its options."""
+    """A parsed URL. `shown` is the URL without its password and its options.
+
+    There is no `request` if the protocol is not simulated.
+    """
 
     host: str
     port: int
-    request: AppLogin
+    request: AppLogin | None
     shown: str
 
 
 def parse_database_url(url: str) -> DatabaseUrl | None:
-    """Parse a database's URL, or return None for any other. Raises ValueError."""
+    """Parse the URL of a database or a broker. Return None for HTTP and TCP. Raises ValueError."""
     match = DATABASE_URL.match(url)
     if match is None:
-        return None
+        return _parse_other_url(url)
     protocol, port, user = SCHEMES[match[1]]
     parts = urlsplit(url)
     if "@" in "".join(urlsplit(LOGIN_OPTIONS.sub("", url))[2:]):
@@ -112,6 +123,17 @@ def parse_database_url(url: str) -> DatabaseUrl | None:
     return DatabaseUrl(parts.hostname or "localhost", parts.port or port, request, hide_login(url))
 
 
+def _parse_other_url(url: str) -> DatabaseUrl | None:
+    match = OTHER_URL.match(url)
+    if match is None:
+        return None
+    parts = urlsplit("//" + re.split("[,;]", remove_login(url[match.end() :]))[0])
+    port = parts.port or OTHER_PORTS.get(match[1].lower())
+    if not port:
+        raise ValueError("the URL has no port, and its scheme has no usual one")
+    return DatabaseUrl(parts.hostname or "localhost", port, None, hide_login(url))
+
+
 def remove_login(text: str) -> str:
     """Return what follows a URL's scheme without a login, whether before the host or in options."""
     return LOGIN_OPTIONS.sub("", text).rpartition("@")[2]
@@ -122,7 +144,7 @@ def hide_login(url: str) -> str:
     scheme, separator, rest = url.partition("://")
     if not separator:
         return url
-    if not DATABASE_URL.match(url):
+    if not OTHER_URL.match(url):
         # The path of an ordinary URL may have an `@` too.
         has_login = re.match(r"[^/?]*@|[^/?:]*:(?!\d*(?:[/?]|$)).*@", rest)
         return f"{scheme}://{remove_login(rest) if has_login else LOGIN_OPTIONS.sub('', rest)}"

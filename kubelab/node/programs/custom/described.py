@@ -217,7 +217,7 @@ class DescribedServer(Server):
             self._finish_call(process, flow, "", error)
             return
         if database is not None:
-            host, port, request, _ = database
+            host, port, request = *database[:2], database.request or self.get_greeting(process)
             process.ask(str(flow), "connect", host, port, "TCP", request, call.timeout)
             return
         if not url.startswith("tcp://"):
@@ -255,11 +255,14 @@ class DescribedServer(Server):
         self._finish_call(process, int(key), result.body if result.status else "connected", error)
 
     def _report_unchecked(self, process: Process, pending: PendingRequest) -> None:
-        """Say once if a login has reached a server that is no simulated database."""
+        """Say once if a login has reached a server that is no simulated database, or a broker."""
         url = self._render_url(process, pending.route.calls[len(pending.results)].url, pending)
-        if DATABASE_URL.match(url) and (shown := logins.hide_login(url)) not in self.unchecked:
+        if logins.OTHER_URL.match(url) and (shown := logins.hide_login(url)) not in self.unchecked:
             self.unchecked[shown] = None
-            process.log(f"kubelab: {shown} is no simulated database, so the login was not checked")
+            note = "uses a protocol that is not simulated, so only the connection was checked"
+            if DATABASE_URL.match(url):
+                note = "is no simulated database, so the login was not checked"
+            process.log(f"kubelab: {shown} {note}")
 
     def _finish_call(self, process: Process, flow: int, body: str, error: str) -> None:
         pending = self.pending[flow]

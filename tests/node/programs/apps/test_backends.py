@@ -297,3 +297,32 @@ def test_a_loads_failures_have_no_password_of_an_http_call(lab):
     lab.c.run(3)
     text = repr(lab.c.load.stats().failures)
     assert "call to http://ledger/ failed" in text and "hunter2" not in text
+
+
+@pytest.mark.parametrize(
+    ("url", "image", "port"),
+    mark_others(
+        [
+            ("amqp://guest:hunter2@broker//", "rabbitmq:4", 5672),
+            ("rediss://:hunter2@broker/0", "redis", 6379),
+            ("stomp://broker:6379,other:6379", "redis", 6379),
+        ],
+        "sweep",
+        keep=1,
+    ),
+)
+def test_another_protocol_only_connects_also_under_load(lab, url, image, port):
+    c = lab.c
+    c.add_image("api", serving("{{ env.URL }}") | {"env": {"URL": url}})
+    c.kubectl(f"run broker --image={image} --port={port} --expose")
+    lab.run("api", port=80)
+    c.run(10)
+    c.load.start("http://api/", rps=10)
+    c.run(3)
+    assert c.load.stats().requests and not c.load.stats().errors
+    assert lab.get("api").status == 200
+    log = c.kubectl("logs api")
+    assert log.count("only the connection was checked") == 1 and "hunter2" not in log
+    c.kubectl("delete pod broker --now")
+    c.run(6)
+    assert "fail, because Service broker has no" in list_findings(c)[0]

@@ -3,6 +3,7 @@
 import pytest
 
 from kubelab import DEMO_SHOP, views
+from kubelab.addons.ingress import nginx
 from kubelab.explain.checkup.graph.mentions import parse_address
 from kubelab.views.app_view.view import draw_graph
 from tests.node.programs.apps import test_backends as backends
@@ -192,3 +193,46 @@ def test_a_server_keeps_its_arrows_if_an_option_resembles_another_command():
     c.kubectl("create deployment api --image=api:1 -- gunicorn --workers=4")
     c.run(10)
     assert "..> ledger: lookup fails" in list_calls(c)
+
+
+def add_worker(c, url, name="worker"):
+    c.add_image(name, {"calls": [{"url": url, "every": "2s"}]})
+    backends.deploy(c, name, f"{name}:1", 80, "PASSWORD")
+
+
+def list_marks(answer):
+    return [one.title for one in answer.graph.boxes if one.mark]
+
+
+@pytest.mark.sweep
+def test_each_app_that_is_locked_out_is_told_why():
+    c = backends.start(fork_settled(nodes=1), backends.serving(backends.URL))
+    c.load.start("http://api/", rps=5)
+    backends.rotate(c)
+    add_worker(c, backends.URL)
+    c.run(30)
+    assert "worker cannot log in: Deployment db ignores the new" in c.diagnose().text()
+
+
+def start_site(options):
+    c = fork_settled(nodes=1)
+    c.apply(nginx.MANIFEST)
+    c.settle()
+    c.kubectl("create deployment web --image=nginx --port=80")
+    c.kubectl("expose deployment web")
+    c.kubectl(f"create ingress site --rule=shop.example.com/*=web:80 {options}")
+    c.run(70)
+    c.load.start("http://shop.example.com/a", rps=5)
+    c.run(3)
+    return c
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("command", ["scale deployment web --replicas=0", "delete service web"])
+def test_the_cross_for_a_proxys_503_is_behind_its_route(command):
+    c = start_site("--class=nginx")
+    c.kubectl(command)
+    c.run(15)
+    red = {one.source.kind: one for one in c.diagnose().graph.arrows if one.failure}
+    assert not red["load"].is_origin
+    assert red["Ingress"].is_origin and not red["Ingress"].was_sent

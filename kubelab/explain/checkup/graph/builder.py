@@ -21,7 +21,12 @@ from kubelab.explain.checkup.findings import run_checkup
 from kubelab.explain.checkup.graph import loads
 from kubelab.explain.checkup.graph.boxes import Boxes, list_hosts, split_address
 from kubelab.explain.checkup.graph.marks import mark_boxes
-from kubelab.explain.checkup.graph.mentions import Mention, iter_mentions, parse_address
+from kubelab.explain.checkup.graph.mentions import (
+    Mention,
+    find_secret_variable,
+    iter_mentions,
+    parse_address,
+)
 from kubelab.explain.checkup.graph.record import CLIENTS, HOST, AppGraph, Arrow, Box
 from kubelab.explain.checkup.record import Concern, Harm
 from kubelab.explain.checkup.slowness import format_latency
@@ -121,14 +126,18 @@ class _Builder:
         if self.can_mark and ends in self.arrows:
             self.arrows[ends] = self.arrows[ends]._replace(failure=words, is_origin=is_origin)
 
-    def _resolve(self, host: str, namespace: str, *, may_be_missing: bool) -> list[Subject]:
-        """Return the boxes behind a host."""
+    def _resolve(self, host: str, client: Subject, *, may_be_missing: bool) -> list[Subject]:
+        """Return the boxes behind a host that an app calls."""
+        namespace = split_name(client.key)[0] or "default"
         if destination := self.boxes.find_destination(host, namespace):
             return self.boxes.homes.get(destination, [])
         # Any other name with a dot may be that of a host outside the cluster.
         is_local = "." not in host or ".svc" in host
         is_missing = may_be_missing and self.can_mark and is_local and host not in ("", "localhost")
-        return [self.boxes.add_missing(host)] if is_missing and ":" not in host else []
+        if not is_missing or ":" in host:
+            return []
+        variable = find_secret_variable(self.problems, client, host)
+        return [self.boxes.add_missing(f"${variable}" if variable else host)]
 
     # Routes and variables.
 
@@ -143,8 +152,7 @@ class _Builder:
                     self._link(subject, target, split_address(backend.address)[1], was_sent=False)
 
     def _add_mention(self, app: Subject, mention: Mention) -> None:
-        namespace = split_name(app.key)[0]
-        for target in self._resolve(mention.host, namespace, may_be_missing=mention.is_certain):
+        for target in self._resolve(mention.host, app, may_be_missing=mention.is_certain):
             self._link(app, target, mention.variable, was_sent=False)
             self.tests.setdefault((app, target), (mention.host, mention.port))
 
@@ -185,11 +193,10 @@ class _Builder:
                 self._add_call(source, host, max(own, key=_get_id), replies)
 
     def _add_call(self, source: Subject, host: str, call: Event, replies: list[Event]) -> None:
-        namespace = split_name(source.key)[0] or "default"
         is_inside = source != OUTSIDERS
         # A slip in a command that the user has typed is over with that command.
         is_own = is_inside and not call.detail.get("tool")
-        targets = self._resolve(host, namespace, may_be_missing=is_own)
+        targets = self._resolve(host, source, may_be_missing=is_own)
         backends = (self.boxes.find_pod(one.detail.get("backend", "")) for one in replies)
         for backend in filter(None, backends):
             if route := self._match_route(host, "", backend):
@@ -280,9 +287,11 @@ class _Builder:
         for kind, _ in reversed(kinds.most_common()):
             path = self._trace_failure(load, clients, kind)
             error = load.recorder.failures[kind].error
+            is_unserved = bool(load.recorder.origins[kind].unserved)
             for ends in pairwise(path):
-                self._link(*ends, was_sent=True)
                 is_last = ends[1] == path[-1]
+                # A proxy that knows no endpoint answers by itself.
+                self._link(*ends, was_sent=not (is_unserved and is_last and ends[0] != clients))
                 # The client's own error describes only the first call.
                 words = ERRORS.get(error, error) if len(path) == 2 else "fails"
                 self._fail(ends, words, is_origin=is_last)
@@ -298,12 +307,16 @@ class _Builder:
                 path.append(route)
             is_routed = self.boxes.is_proxy(pod) or (is_routed and not box)
             path += [box] if box and box != path[-1] else []
+        if origin.unserved:
+            ends = self.boxes.homes.get(Subject("Service", origin.unserved))
+            ends = ends or self.boxes.homes.get(Subject(HOST, shorten(origin.unserved)), [])
+            if ends and (route := self._find_entrance(load, ends[0])):
+                return [*path, route, ends[0]]
         if len(path) == 1:
             return path + self._list_entrances(load)[:1]
         if not failure.pod:
-            host, namespace = origin.address, split_name(path[-1].key)[0]
-            host = origin.lookup[1] if origin.lookup else host
-            ends = self._resolve(host, namespace, may_be_missing=True) if host else []
+            host = origin.lookup[1] if origin.lookup else origin.address
+            ends = self._resolve(host, path[-1], may_be_missing=True) if host else []
             path += [one for one in ends[:1] if one != path[-1]]
         return path
 
@@ -317,7 +330,10 @@ class _Builder:
         for client, database, cause in refusals:
             self._fail((client, database), "login refused")
             is_wanted = (client, database) in self.arrows and _is_in((client, database), namespace)
-            if is_wanted and not any(cause in one.text for one in self.concerns):
+            told = (one for one in self.concerns if cause in one.text)
+            # Another app's finding does not say that this one has the same cause.
+            is_told = any(client in one.about or one.harm is Harm.IDLE_RULE for one in told)
+            if is_wanted and not is_told:
                 doubts[f"{self.boxes.boxes[client].title} cannot log in: {cause}"] = None
         return list(doubts)
 
@@ -361,6 +377,10 @@ class _Builder:
 
     def _is_covered(self, ends: Ends, result: Result) -> bool:
         """Check whether a finding already says why a connection fails."""
+        if ends[1].kind == HOST:
+            missing = Subject("Service", f"{split_name(ends[0].key)[0]}/{ends[1].key}")
+            if any({ends[0], missing} <= one.about for one in self.concerns):
+                return True
         if result.is_denied or ends[1].kind == HOST:
             return any({*ends} <= one.about and one.miss for one in self.concerns)
         return any(ends[1] in one.about or one.harm is Harm.FAULT for one in self.concerns)

@@ -26,13 +26,15 @@ def mark_boxes(
     `cut_off` has a call that fails, so its own box need not be why it exits with code 1.
     """
     for concern in concerns:
-        exit_code = concern.problem.root.values.get("exit_code") if concern.problem else None
+        links = (link for one in concern.parts if one.problem for link in one.problem.chain)
+        exits = (link.subject for link in links if link.values.get("exit_code") == 1)
+        exiting = {find_app(boxes.stored, one) for one in exits}
         for cause, key in _iter_causes(concern):
             if key.harm is Harm.DENIED and key.app in locked_out:
                 break
-            if exit_code == 1 and find_app(boxes.stored, cause) in cut_off:
-                break
-            homes = boxes.homes.get(cause) or boxes.homes.get(find_app(boxes.stored, cause), [])
+            if (app := find_app(boxes.stored, cause)) in exiting and app in cut_off:
+                continue
+            homes = boxes.homes.get(cause) or boxes.homes.get(app, [])
             for box in (boxes.boxes[one] for one in homes):
                 mark = box.mark or _choose_words(boxes, box.subject, cause, key)
                 boxes.boxes[box.subject] = box._replace(mark=mark)

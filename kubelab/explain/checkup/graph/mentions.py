@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from contextlib import suppress
 from typing import NamedTuple
+from urllib.parse import urlsplit
 
 from kubelab.api.helpers.links.table import get_pod_path
 from kubelab.api.objects import EMPTY, Obj, get, namespace_of
 from kubelab.explain.health.problems import Problems
 from kubelab.explain.past import find_object
+from kubelab.explain.records.holds import find_subject
 from kubelab.node.kubelet.pod.env import expand_variables
 from kubelab.node.kubelet.volume.contents import decode_data
 from kubelab.node.programs.logins import remove_login
@@ -17,6 +20,7 @@ from kubelab.node.runtime import images
 from kubelab.node.runtime.custom_images.description import PLACEHOLDER
 from kubelab.node.runtime.custom_images.image import CustomImage
 from kubelab.node.runtime.custom_images.store import added_images, find_image
+from kubelab.sim.records.reasons import Subject
 
 # A bare word is a host only in such a variable. `PGUSER=postgres` names no Service.
 HOST_VARIABLE = re.compile(r".(HOST|HOSTNAME|ADDR|ADDRESS|URL|URI|ENDPOINT|DSN)$", re.IGNORECASE)
@@ -65,6 +69,25 @@ def iter_mentions(problems: Problems, workload: Obj) -> Iterator[Mention]:
             if _may_name_host(name, value):
                 is_certain = name not in secret and bool(HOST_VARIABLE.search(name))
                 yield Mention(*parse_address(value), name, is_certain)
+
+
+def find_secret_variable(problems: Problems, client: Subject, host: str) -> str:
+    """Return the variable whose value from a Secret would be given away by showing a host.
+
+    The client is a pod or a workload. The host of a whole URL is only a harmless part of its value.
+    """
+    obj = find_subject(problems.stored.moment, client) if "/" in client.key else None
+    if obj is None:
+        return ""
+    spec = get(obj, *get_pod_path(obj, "spec"), default=EMPTY)
+    for container in (*(spec.get("initContainers") or ()), *(spec.get("containers") or ())):
+        values, secret = _read_variables(problems, namespace_of(obj), container, None)
+        for name, value in values.items():
+            with suppress(ValueError):
+                if name in secret and "://" not in value:
+                    if urlsplit(f"//{value.strip()}").hostname == host.lower():
+                        return name
+    return ""
 
 
 def _may_name_host(name: str, value: str) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from kubelab.explain.apps.relations import Relations
 from kubelab.explain.checkup.databases import find_refused_login
@@ -26,40 +26,60 @@ from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
 if TYPE_CHECKING:
-    from kubelab.addons.load.statistics import FailureOrigin
+    from kubelab.addons.load.state import Load
+    from kubelab.addons.load.statistics import FailureOrigin, SecondStats
+
+
+class FailingTarget(NamedTuple):
+    """A Service or a host at which some of the latest requests have failed.
+
+    Attributes:
+        symptom: A clause with the share that fails. It names no cause, so a task may show it.
+        origin: Where most of those requests began to fail.
+        loads: The loads that send the requests, each with its latest seconds.
+    """
+
+    service: Subject | None
+    name: str
+    symptom: str
+    origin: FailureOrigin
+    loads: list[tuple[Load, list[SecondStats]]]
+
+
+def iter_failing_targets(problems: Problems) -> Iterator[FailingTarget]:
+    """Count the latest requests of all loads by their target, without looking for a cause."""
+    cluster = problems.cluster
+    groups: dict[tuple[Subject | None, str], list[tuple[Load, list[SecondStats]]]] = {}
+    for load in getattr(cluster.world.components.get("load"), "loads", {}).values():
+        if seconds := list_latest_seconds(cluster, load, problems.event):
+            target = find_target(problems.stored.moment, load.spec)
+            groups.setdefault(target, []).append((load, seconds))
+    for (service, name), loads in groups.items():
+        origins: Counter[FailureOrigin] = Counter()
+        for load, seconds in loads:
+            origins.update(load.recorder.count_origins(seconds))
+        if origins:
+            requests = sum(one.requests for _, seconds in loads for one in seconds)
+            share = max(origins.total() / max(requests, 1), 0.01)
+            symptom = f"{share:.0%} of the requests to {name} fail"
+            yield FailingTarget(service, name, symptom, origins.most_common(1)[0][0], loads)
 
 
 def iter_failing_loads(problems: Problems) -> Iterator[Concern]:
     """Yield the share of the latest requests to each target that failed, and the reason."""
-    cluster, moment = problems.cluster, problems.stored.moment
-    requests: Counter[tuple[Subject | None, str]] = Counter()
-    errors: dict[tuple[Subject | None, str], Counter[FailureOrigin]] = {}
-    names: dict[tuple[Subject | None, str], str] = {}
-    hosts: dict[tuple[Subject | None, str], str] = {}
-    overloads: dict[tuple[Subject | None, str], Concern | None] = {}
-    for load in getattr(cluster.world.components.get("load"), "loads", {}).values():
-        if seconds := list_latest_seconds(cluster, load, problems.event):
-            target = find_target(moment, load.spec)
-            names.setdefault(target, load.name)
-            hosts.setdefault(target, get_header(load.spec.headers, "Host") or target[1])
-            overloads[target] = overloads.get(target) or find_overload(problems, load, seconds)
-            requests[target] += sum(one.requests for one in seconds)
-            errors.setdefault(target, Counter()).update(load.recorder.count_origins(seconds))
-    for (service, name), origins in errors.items():
-        if not origins:
-            continue
-        origin = origins.most_common(1)[0][0]
-        share = max(origins.total() / max(requests[service, name], 1), 0.01)
-        symptom = f"{share:.0%} of the requests to {name} fail"
+    moment = problems.stored.moment
+    for service, name, symptom, origin, loads in iter_failing_targets(problems):
+        first = loads[0][0]
         key = origin.unserved or find_service(moment, origin.address, 0)[0]
         failed_at = Subject("Service", key)
         about = [one for end in (service, failed_at) if end for one in _list_ends(problems, end)]
-        about += list(_iter_routes(problems, hosts[service, name]))
-        root = find_root(problems, origin) or overloads[service, name]
+        about += list(_iter_routes(problems, get_header(first.spec.headers, "Host") or name))
+        overloads = filter(None, (find_overload(problems, *one) for one in loads))
+        root = find_root(problems, origin) or next(overloads, None)
         concern = build_concern(
             problems,
             Harm.REQUESTS_FAIL,
-            service or Subject("load", names[service, name]),
+            service or Subject("load", first.name),
             Reason.REQUESTS_FAIL,
             f"{symptom}, because {root.statement if root else origin.reason}",
             cause=root.cause if root else origin.reason,

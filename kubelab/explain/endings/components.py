@@ -55,8 +55,7 @@ def split_faults(story: Comparison) -> tuple[list[Problem], list[Problem]]:
     before, now = story.before.problems, story.now.problems
     known = {key for fault in before.faults for key in _list_keys(fault, before.outages)}
     new, earlier = [], []
-    # A load that fails belongs to what the clients notice.
-    for fault in (one for one in now.faults if one.reason != Reason.REQUESTS_FAIL):
+    for fault in now.faults:
         keys = _list_keys(fault, now.outages)
         if fault.subject.kind == "Node" and not story.is_fault:
             known |= {key for key in keys if not story.reach.includes(Subject("Node", key[1]))}
@@ -197,7 +196,7 @@ def _iter_repairs(story: Comparison) -> Iterator[Effect]:
         yield Effect(EffectKind.REPAIRED, subject, Rank.COMPONENT, (fact, count_objects(story)))
     remaining = {fault.root_cause for fault in story.now.problems.faults}
     for fault in story.before.problems.faults:
-        if fault.subject.kind and fault.root_cause not in remaining:
+        if fault.root_cause not in remaining:
             yield Effect(EffectKind.REPAIRED, fault.subject)
 
 

@@ -11,10 +11,9 @@ from kubelab.api.objects import get, name_of
 from kubelab.explain.health.inference import Stored
 from kubelab.explain.index import index_of
 from kubelab.explain.past import inspect_at
-from kubelab.explain.records.load_counts import find_second, list_later_changes
 from kubelab.explain.records.outages import PERMANENT, Outages, find_membership
 from kubelab.explain.sentences import to_lower
-from kubelab.sim.interface.plurals import format_count, get_natural_sort_key, join_names
+from kubelab.sim.interface.plurals import get_natural_sort_key, join_names
 from kubelab.sim.kernel import SECOND, Event, World, to_datetime
 from kubelab.sim.links import Links, get_role
 from kubelab.sim.records.reason_names import Reason
@@ -309,24 +308,3 @@ def find_slow_disk(outages: Outages, seconds: float) -> Fault | None:
         if isinstance(write_ns, int) and write_ns >= seconds * SECOND:
             return fault
     return None
-
-
-def iter_failing_loads(cluster: ClusterLike, event: int) -> Iterator[Fault]:
-    """Name the loads whose requests fail, which they can do while every pod is Ready."""
-    if "load" not in cluster.world.components:
-        return
-    # Imported lazily, because most clusters have no load.
-    from kubelab.addons.load.client import get_loads
-
-    trace = cluster.trace
-    for load in get_loads(cluster.world).values():
-        last = find_second(load, event)
-        if last is None or (event >= len(trace) and not load.is_running):
-            continue
-        failed = sum(number for _, number in last.failures)
-        if failed and last.event > trace.begins:
-            is_recent = trace[event - 1].ns - trace[last.event - 1].ns <= SECOND
-            if is_recent and not list_later_changes(cluster, load, last, event):
-                total = format_count(last.requests, "request")
-                text = f"{failed:,} of {total} to {load.spec.url} failed in the last second"
-                yield Fault(Subject("", load.name), Reason.REQUESTS_FAIL, text)

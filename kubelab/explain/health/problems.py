@@ -406,8 +406,7 @@ class Problems:
                 if is_true(node.get("status"), condition):
                     states[f"under {condition}"].append(name)
         found += [faults.describe_nodes(names, state) for state, names in states.items()]
-        loads = faults.iter_failing_loads(self.cluster, self.event)
-        return [*map(self._explain_fault, found), *self.switches, *map(_from_fault, loads)]
+        return [*map(self._explain_fault, found), *self.switches]
 
     @cached_property
     def switches(self) -> list[Problem]:

@@ -97,7 +97,7 @@ def check_step(page, host):
         assert claim != "all" or not any(
             one.state == "ready" for key, one in pieces.items() if key.startswith("flow/default/")
         ), headline
-    assert truth != "none" or "in the last second" not in headline
+    assert truth != "none" or not re.search(r"% of the requests to \S+ fail\b", headline)
     assert truth != "none" or "no name resolves" not in view.picture().svg() or host == ADDRESS
     assert not list(find_problems(c, view.picture(), view.cursor.event))
     return claim

@@ -23,6 +23,7 @@ from kubelab.api.objects import get, name_of, uid_of
 from kubelab.api.regexp.machine import compile_regexp
 from kubelab.cluster.changes import NOISY_PREFIXES
 from kubelab.cluster.cluster import Cluster
+from kubelab.explain.checkup.loads import iter_failing_targets
 from kubelab.explain.health.problems import Problems
 from kubelab.explain.sentences import to_upper
 from kubelab.explain.traffic.probes import Client, Probe
@@ -132,7 +133,8 @@ class InitialState:
     def is_healthy(self) -> bool:
         """Whether the task began without a problem, whose cause the learner might have to find."""
         problems = Problems(self.cluster, reveals=True)
-        return not (problems.faults or problems.failed_settings or problems.list_all())
+        has_fault = problems.faults or problems.failed_settings
+        return not (has_fault or problems.list_all() or any(iter_failing_targets(problems)))
 
 
 @dataclass(frozen=True)

@@ -28,6 +28,7 @@ from kubelab.explain.chapters.chapter import (
 from kubelab.explain.chapters.grouping import MAX_TOLD_WORKLOADS
 from kubelab.explain.chapters.latest_change import find_latest_change
 from kubelab.explain.chapters.outline import describe_change
+from kubelab.explain.checkup.loads import iter_failing_targets
 from kubelab.explain.endings.record import Rank
 from kubelab.explain.endings.traffic import are_failures_outdated, is_own_outage, measure_traffic
 from kubelab.explain.endings.wording import (
@@ -37,6 +38,7 @@ from kubelab.explain.endings.wording import (
     describe_requests,
     list_details,
 )
+from kubelab.explain.health.problems import Problems
 from kubelab.explain.health.summary import Summary, summarize
 from kubelab.explain.readers.milestone_kinds import DETAIL
 from kubelab.explain.records.holds import describe_hold
@@ -408,7 +410,10 @@ def _summarize(view: View) -> Summary:
     """Summarize the moment, with the story's problems before those of other apps."""
     event = view.cursor.event
     reach = get_story(view.cluster, event).reach
-    return summarize(view.cluster, event, lambda one: not reach.includes(one.subject, event))
+    summary = summarize(view.cluster, event, lambda one: not reach.includes(one.subject, event))
+    # Requests can fail while every pod is Ready.
+    loads = [one.symptom for one in iter_failing_targets(Problems(view.cluster, event))]
+    return summary._replace(faults=[*summary.faults, *loads])
 
 
 def _introduce(troubles: str) -> str:

@@ -43,6 +43,7 @@ type Detector = Callable[[Problems], Iterable[Concern]]
 # To add a detector, write a generator that yields `build_concern(...)`, and list it here.
 DETECTORS: tuple[tuple[Detector, Needs], ...] = (
     (troubles.iter_faults, Needs.NOTHING),
+    (troubles.iter_bad_settings, Needs.NOTHING),
     (troubles.iter_troubles, Needs.NOTHING),
     (troubles.iter_dead_routes, Needs.OPEN | Needs.SIMULATED),
     (services.iter_service_doubts, Needs.OPEN | Needs.PRESENT),
@@ -84,10 +85,16 @@ def merge(concerns: Iterable[Concern]) -> list[Concern]:
 
 def list_keys(concerns: Iterable[Concern]) -> set[Key]:
     """Return the keys of some findings, including those that were merged into another."""
-    return {part.key for one in concerns for part in one.parts}
+    return {key for one in concerns for part in one.parts for key in part.own_keys}
+
+
+def list_new_names(fault: Concern, others: Iterable[Concern]) -> list[str]:
+    """Return the nodes or components of a fault that do not have it in another checkup."""
+    new = {key.app.key for key in fault.own_keys - list_keys(others)}
+    return [name for name in fault.problem.names if name in new] if fault.problem else []
 
 
 def subtract(concerns: Sequence[Concern], others: Sequence[Concern]) -> list[Concern]:
     """Return what one checkup has found and another, such as that of a fork, has not."""
     known = list_keys(others)
-    return merge(part for one in concerns for part in one.parts if part.key not in known)
+    return merge(part for one in concerns for part in one.parts if part.own_keys - known)

@@ -77,10 +77,21 @@ class Concern(NamedTuple):
         return (self._replace(merged=()), *self.merged)
 
     @property
+    def own_keys(self) -> set[Key]:
+        """Its key or, for a fault of several nodes or components, that of each of them."""
+        faults = self.problem.parts if self.problem and self.harm is Harm.FAULT else ()
+        return {self.key._replace(app=one.subject) for one in faults} or {self.key}
+
+    @property
     def text(self) -> str:
         """The whole finding, in lower case at the start and without a final period."""
         text = self.statement
-        apps = dict.fromkeys(one.key.app for one in self.merged if one.key.app != self.key.app)
+        # A changed setting is the cause of the findings that it is merged with, and no victim.
+        settings = [one for one in self.merged if one.problem and one.problem.setting]
+        if settings:
+            text += f", because {settings[0].cause}"
+        victims = (one.key.app for one in self.merged if one not in settings)
+        apps = dict.fromkeys(one for one in victims if one != self.key.app)
         if apps and self.harm is not Harm.REQUESTS_FAIL:
             names = join_names(map(name_subject, apps), MAX_AFFECTED)
             text += f". This also affects {names}"

@@ -15,7 +15,7 @@ from kubelab.explain.health.inference import get_subject
 from kubelab.explain.health.links.requests import find_route_miss
 from kubelab.explain.health.links.walk import find_miss
 from kubelab.explain.health.problems import PODLESS, Problem, Problems, build_problem
-from kubelab.explain.health.summary import list_troubles
+from kubelab.explain.health.summary import explain, list_troubles
 from kubelab.explain.records.holds import find_subject, name_subject
 from kubelab.sim.kernel import SECOND, parse_timestamp
 from kubelab.sim.records.reason_names import Reason
@@ -23,6 +23,7 @@ from kubelab.sim.records.reasons import Subject
 from kubelab.sim.running.idle import is_settled
 
 STUCK_AFTER_NS = 10 * SECOND
+CONTROL_ROLES = ("apiserver", "controller-manager", "scheduler")
 # The root causes that a cluster whose apps all work can have.
 USUAL = (*PODLESS, Reason.FIRST_CONSUMER, Reason.PAUSED, Reason.CORDONED)
 
@@ -30,13 +31,15 @@ USUAL = (*PODLESS, Reason.FIRST_CONSUMER, Reason.PAUSED, Reason.CORDONED)
 def iter_faults(problems: Problems) -> Iterator[Concern]:
     """Yield what is stopped, cut off or impaired, and the nodes that are not healthy."""
     for fault in problems.faults:
-        if fault in problems.switches or fault.reason == Reason.REQUESTS_FAIL:
+        if fault in problems.switches:
             continue
+        # A stopped etcd member is the same fault, whether or not the others have a quorum.
+        reason = Reason.STOPPED if fault.reason == Reason.NO_QUORUM else fault.reason
         concern = build_concern(
             problems,
             Harm.FAULT,
             fault.subject,
-            f"{fault.reason} {fault.values.get('certificate', '')}".rstrip(),
+            f"{reason} {fault.values.get('certificate', '')}".rstrip(),
             fault.text,
             problem=fault,
             about=[Subject(fault.subject.kind, name) for name in fault.names],
@@ -51,6 +54,38 @@ def iter_faults(problems: Problems) -> Iterator[Concern]:
         elif not (fault.is_fault or fault.reason == Reason.EXPIRED or fault.cause):
             concern = concern._replace(root=(concern.root, fault.text))
         yield concern
+
+
+def iter_bad_settings(problems: Problems) -> Iterator[Concern]:
+    """Yield the components that run but do not work, and the errors that no object shows."""
+    # A task leaves its settings for the learner to find, except in the diagnosis of an object.
+    if problems.hides_causes or not (problems.has_api and problems.failed_settings):
+        return
+    outages = {one.subject: one for one in map(problems.find_outage, CONTROL_ROLES) if one}
+    failing = [
+        build_concern(problems, Harm.FAULT, one.subject, one.reason, explain(one), problem=one)
+        for one in outages.values()
+        if one.reason == Reason.FAILING
+    ]
+    yield from failing
+    others = *failing, *iter_faults(problems), *iter_troubles(problems)
+    causes = {one.problem.root.text for one in others if one.problem}
+    for setting in problems.failed_settings:
+        if setting.text not in causes:
+            yield build_concern(
+                problems,
+                Harm.FAULT,
+                setting.subject,
+                f"{setting.reason} {setting.values['file']}",
+                describe_with_error(setting),
+                problem=setting,
+                # A cluster goes on working after its etcd has started without data.
+                is_quiet=not (setting.setting and setting.setting.is_failure),
+            )
+
+
+def describe_with_error(setting: Problem) -> str:
+    return f"{setting.text}. {setting.detail}".rstrip(". ")
 
 
 def iter_troubles(problems: Problems) -> Iterator[Concern]:

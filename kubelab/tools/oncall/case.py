@@ -10,6 +10,7 @@ from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, key_of
 from kubelab.control_plane.scheduler.whatif.decide import is_running
 from kubelab.explain.checkup.record import Concern, Harm
+from kubelab.explain.checkup.troubles import CONTROL_ROLES
 from kubelab.explain.health.clues import describe_limit
 from kubelab.explain.health.inference import get_subject
 from kubelab.explain.health.links.walk import can_tell
@@ -94,8 +95,7 @@ class Case:
     @cached_property
     def outages(self) -> list[Problem]:
         """The problems of the control plane, which every answer mentions."""
-        roles = ("apiserver", "controller-manager", "scheduler")
-        outages = filter(None, map(self.problems.find_outage, roles))
+        outages = filter(None, map(self.problems.find_outage, CONTROL_ROLES))
         return [*outages, *self.problems.static_pod_problems.values()]
 
     def find(self, kind: str, key: str) -> Obj | None:

@@ -36,6 +36,7 @@ from kubelab.tools.oncall.answer import CERTAIN, LIKELY, NO_ANSWER, UNKNOWN, Ans
 from kubelab.tools.oncall.case import Case, format_about
 from kubelab.tools.oncall.culprits import add_culprit
 from kubelab.tools.oncall.evidence import read_component
+from kubelab.tools.oncall.findings import add_general_findings
 
 POD = "Pod"
 DIAGNOSES = {
@@ -46,15 +47,6 @@ DIAGNOSES = {
     "Node": other_resources.diagnose_node,
     "PersistentVolumeClaim": other_resources.diagnose_claim,
 }
-# The faults that are worth mentioning whichever object is diagnosed.
-GENERAL_FAULTS = (
-    Reason.POWERED_OFF,
-    Reason.STOPPED,
-    Reason.NO_QUORUM,
-    Reason.PARTITIONED,
-    Reason.EXPIRED,
-    Reason.IMPAIRED,
-)
 
 
 def find_object(cluster: ClusterLike, what: str, namespace: str = "") -> tuple[Kind, Obj]:
@@ -132,10 +124,10 @@ def diagnose(cluster: ClusterLike, what: str, namespace: str = "") -> Answer:
             return coverage.build_no_answer(what, reason)
         case = open_case(cluster)
         if unregistered := _diagnose_unregistered_node(case, what, namespace):
-            return _add_faults(case, unregistered)
+            return _add_surroundings(case, unregistered)
         kind, obj = find_object(cluster, what, namespace)
         with internal_errors.watch() as errors:
-            answer = _add_faults(case, case.follow(obj)[0])
+            answer = _add_surroundings(case, case.follow(obj)[0])
         answer = add_culprit(case, obj, answer)
         errors += internal_errors.list_recent(cluster.world.internal_errors, cluster.world.now)
         answer = _add_internal_errors(answer, errors)
@@ -177,32 +169,20 @@ def _diagnose_unregistered_node(case: Case, what: str, namespace: str) -> Answer
     return case.explain(f"node/{name}", "NotRegistered", problem) if problem else None
 
 
-def _add_faults(case: Case, answer: Answer) -> Answer:
+def _add_surroundings(case: Case, answer: Answer) -> Answer:
     """Add the state of the control plane, and any other fault that the answer leaves out."""
     if answer.state == NO_ANSWER:
         return answer
-    problems = case.problems
     for outage in case.outages:
         if outage.text not in answer.text():
             part = case.explain("control-plane", "Degraded", outage)
             part = part._replace(says=f"The control plane has a problem: {part.says}")
             says = answer.says
-            if outage == problems.find_outage():
+            if outage == case.problems.find_outage():
                 says += " That is the stored status, which cannot be updated."
             state = "Degraded" if answer.state == "Healthy" else answer.state
             answer = answer._replace(state=state, says=says, parts=(*answer.parts, part))
-    text = answer.text()
-    reasons = set(GENERAL_FAULTS) - ({Reason.PARTITIONED} if _blames_partition(answer) else set())
-    faults = [one.text for one in problems.faults if one.reason in reasons]
-    untold = [one for one in problems.failed_settings if one.text not in text]
-    faults += [f"{one.text}. {one.detail}".rstrip(". ") for one in untold]
-    notes = [f"Also, {fault}." for fault in faults if fault not in text]
-    return _lower_confidence(answer._replace(notes=(*answer.notes, *notes)))
-
-
-def _blames_partition(answer: Answer) -> bool:
-    is_own = answer.root_cause is not None and answer.root_cause.reason == Reason.PARTITIONED
-    return is_own or any(map(_blames_partition, answer.parts))
+    return _lower_confidence(add_general_findings(case.concerns, answer))
 
 
 def _lower_confidence(answer: Answer) -> Answer:

@@ -11,14 +11,16 @@ from kubelab.explain.checkup.graph.builder import build_graph
 from kubelab.explain.checkup.graph.record import AppGraph
 from kubelab.explain.checkup.graph.text import format_graph
 from kubelab.explain.checkup.record import Concern, Harm, find_app
+from kubelab.explain.checkup.troubles import describe_with_error
 from kubelab.explain.health.inference import get_subject
 from kubelab.explain.health.links.walk import can_tell
 from kubelab.explain.health.links.wording import is_told
-from kubelab.explain.health.problems import Problems, RootCause
+from kubelab.explain.health.problems import Problem, Problems, RootCause
 from kubelab.explain.past import split_name
 from kubelab.explain.sentences import to_upper
 from kubelab.sim.interface.escaping import escape_controls
 from kubelab.sim.interface.plurals import format_count
+from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 from kubelab.tools.oncall import coverage
 from kubelab.tools.oncall.answer import ALL_CLEAR, CERTAIN, LIKELY, NO_ANSWER, Answer
@@ -26,6 +28,15 @@ from kubelab.tools.oncall.answer import ALL_CLEAR, CERTAIN, LIKELY, NO_ANSWER, A
 # These harm everything that they are about, and not only their own app.
 SHARED_HARMS = (Harm.LOST_DATA, Harm.REQUESTS_FAIL, Harm.SLOW)
 SERVING_KINDS = ("Pod", "Deployment", "StatefulSet", "DaemonSet", "Service", "Ingress", "HTTPRoute")
+# The faults that are worth mentioning whichever object is diagnosed.
+GENERAL_FAULTS = (
+    Reason.POWERED_OFF,
+    Reason.STOPPED,
+    Reason.NO_QUORUM,
+    Reason.PARTITIONED,
+    Reason.EXPIRED,
+    Reason.IMPAIRED,
+)
 
 
 def add_findings(problems: Problems, concerns: list[Concern], obj: Obj, answer: Answer) -> Answer:
@@ -53,6 +64,25 @@ def add_findings(problems: Problems, concerns: list[Concern], obj: Obj, answer: 
         reasons=(*own, *answer.reasons),
         notes=(*answer.notes, *others),
     )
+
+
+def add_general_findings(concerns: list[Concern], answer: Answer) -> Answer:
+    """End an answer with the faults and bad settings that it leaves out, whatever its object."""
+    text, reasons = answer.text(), set(GENERAL_FAULTS)
+    if any(one and one.reason == Reason.PARTITIONED for one in _list_root_causes(answer)):
+        # The answer has that partition in other words.
+        reasons.remove(Reason.PARTITIONED)
+    parts = [(one.harm, one.problem) for each in concerns for one in each.parts if one.problem]
+    clauses = [one.text for harm, one in parts if harm is Harm.FAULT and one.reason in reasons]
+    # A setting without an error of its own is told only for the objects that it harms.
+    roots = (one.root for _, one in parts if one.setting or _has_error(one.root))
+    clauses += [describe_with_error(one) for one in roots if one.text not in text]
+    notes = [_add_also(one) for one in dict.fromkeys(clauses) if one not in text]
+    return answer._replace(notes=(*answer.notes, *notes))
+
+
+def _has_error(root: Problem) -> bool:
+    return root.setting is not None and root.setting.is_failure
 
 
 def _is_told(concern: Concern, answer: Answer) -> bool:

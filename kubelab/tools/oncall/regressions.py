@@ -13,7 +13,7 @@ from typing import NamedTuple
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.errors import ApiError
 from kubelab.api.objects import Obj, controller_of, get, key_of, name_of, namespace_of, uid_of
-from kubelab.explain.checkup.findings import run_checkup, subtract
+from kubelab.explain.checkup.findings import list_keys, list_new_names, run_checkup, subtract
 from kubelab.explain.checkup.graph.loads import compare_loads, get_loads
 from kubelab.explain.checkup.record import Concern, Harm
 from kubelab.explain.health import inference, summary
@@ -29,13 +29,7 @@ from kubelab.tools.oncall.diagnosis import open_case
 from kubelab.tools.oncall.templates import belongs_to_node, get_desired_pod_count
 
 # These are among the faults of a cluster, but need not do any harm.
-HARMLESS_FAULTS = (
-    Reason.CORDONED,
-    Reason.PAUSED,
-    Reason.SUSPEND,
-    Reason.IMPAIRED,
-    Reason.REQUESTS_FAIL,
-)
+HARMLESS_FAULTS = (Reason.CORDONED, Reason.IMPAIRED)
 # These come and go by themselves.
 IGNORED_PREFIXES = ("/registry/events/", "/registry/leases/", "/registry/masterleases/")
 # These have no owner reference, but only follow a Service.
@@ -202,15 +196,16 @@ class EndState:
     # Nodes and the control plane.
 
     @cached_property
-    def _faults(self) -> list[Problem]:
-        problems = self._problems
-        faults = [one for one in problems.faults if one.reason not in HARMLESS_FAULTS]
-        # A component can also fail without being stopped, as it does after a bad setting.
-        outages = map(problems.find_outage, ("apiserver", "controller-manager", "scheduler"))
-        for outage in (*outages, *problems.static_pod_problems.values()):
-            if outage and outage.is_lasting and not any(_is_part(outage, one) for one in faults):
-                faults.append(outage)
-        return faults
+    def _faults(self) -> list[Concern]:
+        """The findings about nodes and the control plane, which a task reports too."""
+        static_pods = {one.subject for one in self._problems.static_pod_problems.values()}
+        return [
+            part
+            for one in self._case.concerns
+            for part in one.parts
+            if part.problem and part.problem.reason not in HARMLESS_FAULTS
+            if part.harm is Harm.FAULT or part.subject in static_pods
+        ]
 
     @cached_property
     def _refusal(self) -> str:
@@ -230,22 +225,19 @@ class EndState:
     def list_new_faults(self, baseline: EndState) -> tuple[str, ...]:
         """Describe the faults of nodes and components that the baseline does not have."""
         not_ready = {
-            name for one in self._faults if one.reason == Reason.NOT_READY for name in one.names
+            key.app.key for key in list_keys(self._faults) if key.reason == Reason.NOT_READY
         }
-
-        def is_new(part: Problem) -> bool:
-            # That a node is NotReady says enough about its own components.
-            if part.subject.kind == COMPONENT and part.subject.key.partition("/")[2] in not_ready:
-                return False
-            return not any(_is_part(part, one) for one in baseline._faults)
-
-        texts = []
-        for fault in self._faults:
-            new = list(filter(is_new, fault.parts or (fault,)))
-            if new and len(new) < len(fault.parts):
-                fault = self._problems.narrow_fault(fault, [part.names[0] for part in new])
-            if new:
-                texts.append(summary.explain(fault))
+        new, texts = subtract(self._faults, baseline._faults), []
+        for part in (part for one in new for part in one.parts):
+            assert part.problem is not None
+            fault, names = part.problem, list_new_names(part, baseline._faults)
+            if fault.subject.kind == COMPONENT:
+                # That a node is NotReady says enough about its own components.
+                names = [one for one in names if one.partition("/")[2] not in not_ready]
+            if names == fault.names:
+                texts.append(part.statement if fault.setting else summary.explain(fault))
+            elif names:
+                texts.append(summary.explain(self._problems.narrow_fault(fault, names)))
         if self._refusal and not baseline._refusal:
             texts = [text for text in texts if text != self._refusal]
             texts.insert(0, f"the cluster refuses writes: {self._refusal.rstrip('.')}")
@@ -316,22 +308,6 @@ def _is_shown(concern: Concern) -> bool:
 
 def _has_failed_pods(job: Obj) -> bool:
     return bool(get(job, "status", "failed"))
-
-
-def _is_part(part: Problem, fault: Problem) -> bool:
-    """Check whether a fault, which can cover several nodes or components, includes another."""
-    return _identify(part) in map(_identify, fault.parts or (fault,))
-
-
-def _identify(fault: Problem) -> tuple[Subject, str]:
-    """Return what is the same about a fault in both forks, although its stage can differ."""
-    is_down = fault.reason in (
-        Reason.POWERED_OFF,
-        Reason.NOT_READY,
-        Reason.STOPPED,
-        Reason.NO_QUORUM,
-    )
-    return fault.subject, "down" if is_down else fault.reason
 
 
 def _list_owner_uids(obj: Obj) -> list[str]:

@@ -126,6 +126,16 @@ def test_an_edit_is_named_until_it_is_repaired(c, name):
     assert not ending.has_problems and not Problems(c).failed_settings
 
 
+@pytest.mark.parametrize("name", mark_others(["kubelet login", "CNI"], "sweep", keep=1))
+def test_the_list_of_findings_has_a_setting_that_no_pod_shows(c, name):
+    node, file, edit, _, phrase = EDITS[name]
+    c.shell(node, f"sed -i '{edit}' {file}")
+    c.run(90)
+    (finding,) = c.diagnose().reasons
+    assert phrase in finding and "also affects" not in finding
+    assert sum(phrase in note for note in c.diagnose("deploy/web").notes) == 1
+
+
 def test_a_disabled_controller_is_blamed_only_for_its_own_kind(c):
     file = f"{MANIFESTS}/kube-controller-manager.yaml"
     c.shell("control-plane", rf"sed -i 's/controllers=\*,/&-replicaset,/' {file}")

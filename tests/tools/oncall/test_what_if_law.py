@@ -183,6 +183,17 @@ def test_only_the_changes_own_pods_count_during_a_node_failure():
     assert outcome.last_seconds < 5
 
 
+@pytest.mark.parametrize(
+    ("old", "new"), mark_others([("node-2", "node-1"), ("node-1", "node-2")], "sweep", keep=1)
+)
+def test_a_second_node_failure_is_the_only_new_fault_and_mends_nothing(old, new):
+    c = fork_settled(nodes=3, dns=False)
+    c.faults.stop_node(old)
+    c.run(70)
+    outcome = c.what_if(lambda fork: fork.faults.stop_node(new))
+    assert (outcome.faults, outcome.mended) == ((f"{new} is powered off",), ())
+
+
 def test_a_job_that_keeps_retrying_is_unhealthy():
     outcome = build(False).what_if(commands("create job bad --image=busybox -- false"), 20)
     assert [one.about for one in outcome.unhealthy] == ["job/default/bad"]

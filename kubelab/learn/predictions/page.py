@@ -57,6 +57,8 @@ def load_widget_class(script: str = "predictions/page.js") -> Any:
     if script == "tasks/task.js":
         css += build_theme_css() + terminal_view.load_stylesheet()
         css += (LEARN.parent / "views/core/web/checklist.css").read_text("utf-8")
+    else:
+        css += (LEARN.parent / "views/core/web/working.css").read_text("utf-8")
     # Reuse the colors of the views, scoped to questions.
     theme = build_theme_css().replace(".kl", ".klq")
     return define_widget(bundle_module(LEARN / script), theme + css)

@@ -56,7 +56,7 @@ def load_widget_class() -> Any:
 
 def load_stylesheet() -> str:
     """Return the styles for a widget that embeds `terminal.js`."""
-    sheets = ("terminal.css", "line_editor.css", "file_editor.css")
+    sheets = ("terminal.css", "line_editor.css", "file_editor.css", "../core/web/working.css")
     return "".join((HERE / name).read_text("utf-8") for name in sheets)
 
 

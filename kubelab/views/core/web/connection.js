@@ -1,6 +1,6 @@
 // Exchange messages with the kernel, through anything that acts like a widget model.
 
-import { KERNEL_LOST, watchKernel } from "./kernel.js";
+import { KERNEL_LOST, markBusy, watchKernel } from "./kernel.js";
 
 // How long an unanswered request holds back the ones that wait for it.
 const KERNEL_TIMEOUT_MS = 15000;
@@ -28,7 +28,7 @@ function deferDuringClicks(root, signal, listener) {
   };
 }
 
-export function openConnection(model, { root, onMessage, onBusy, onLost, onReconnect }) {
+export function openConnection(model, { root, onMessage, onLost, onReconnect }) {
   const lifetime = new AbortController();
   // Several pages can show one view, so each numbers its requests in its own way.
   const page = Math.random().toString(36).slice(2);
@@ -39,7 +39,7 @@ export function openConnection(model, { root, onMessage, onBusy, onLost, onRecon
   const stopWaiting = () => {
     awaited = null;
     clearTimeout(timeout);
-    onBusy(false);
+    markBusy(root, false);
   };
   const reportLost = () => {
     stopWaiting();
@@ -59,6 +59,7 @@ export function openConnection(model, { root, onMessage, onBusy, onLost, onRecon
     onMessage: deferDuringClicks(root, lifetime.signal, receive),
     onLost: reportLost,
     onReconnect,
+    matchesReplies: true,
   });
   // While a slider moves, one request is in flight, and only the newest value waits behind it.
   function sendLatest(message) {
@@ -73,7 +74,7 @@ export function openConnection(model, { root, onMessage, onBusy, onLost, onRecon
     awaited = `${page}-${++count}`;
     clearTimeout(timeout);
     timeout = setTimeout(stopWaiting, KERNEL_TIMEOUT_MS);
-    onBusy(true);
+    markBusy(root, true);
     const isSent = (isAutomatic ? kernel.post : kernel.send)({ ...message, id: awaited });
     if (!isSent) reportLost();
   }

@@ -79,11 +79,20 @@ function createKernelNotice(root, signal) {
   return { show, showProgress, hide: () => notice.remove() };
 }
 
+// Show that a widget is working, once that has lasted long enough to be noticed (see working.css).
+export function markBusy(root, isBusy) {
+  if (isBusy) root?.setAttribute("aria-busy", "true");
+  else root?.removeAttribute("aria-busy");
+}
+
 // `send` is for what the user asks for, and `post` for messages that need no notice. Both return
 // false if the kernel is lost. Any message or new state from the kernel counts as a reply.
 // `onMessage` gets the kernel's messages. A host without a kernel words its own `model.silence`.
 // `onReconnect` is called after a dropped connection, with which messages may have been lost.
-export function watchKernel(model, { root, signal, onLost, onMessage, onReconnect } = {}) {
+// The root is busy until any reply comes, unless the caller `matchesReplies` with its requests.
+export function watchKernel(model, options = {}) {
+  const { root, signal, onLost, onMessage, onReconnect, matchesReplies } = options;
+  const setBusy = (isBusy) => matchesReplies || markBusy(root, isBusy);
   const kernel = model.widget_manager?.kernel;
   const notice = root && createKernelNotice(root, signal);
   const watch = { send, post, isLost: false };
@@ -92,6 +101,7 @@ export function watchKernel(model, { root, signal, onLost, onMessage, onReconnec
     if (watch.isLost) return;
     clearTimeout(timer);
     timer = null;
+    setBusy(false);
     notice?.hide();
   }
   function receive(message) {
@@ -113,6 +123,7 @@ export function watchKernel(model, { root, signal, onLost, onMessage, onReconnec
     if (watch.isLost) return;
     watch.isLost = true;
     clearTimeout(timer);
+    setBusy(false);
     if (signal?.aborted) return;
     // JupyterLab ignores Run until it sees that the session is gone, which can take ten seconds.
     const sessions = model.widget_manager?.context?.sessionContext?.sessionManager;
@@ -141,8 +152,10 @@ export function watchKernel(model, { root, signal, onLost, onMessage, onReconnec
   function send(message, buffers) {
     clearTimeout(timer);
     timer = setTimeout(onSilence, SILENCE_MS, runsChecks(message));
+    setBusy(true);
     if (post(message, buffers)) return true;
     clearTimeout(timer);
+    setBusy(false);
     notice?.show(KERNEL_LOST);
     return false;
   }

@@ -32,8 +32,6 @@ export function render({ model, el, signal }) {
   const connection = openConnection(model, {
     root,
     onMessage: (message, isMine) => heard(message, isMine),
-    onBusy: (isBusy) =>
-      isBusy ? root.setAttribute("aria-busy", "true") : root.removeAttribute("aria-busy"),
     onLost: (text) => {
       parts.alert.textContent = text;
       parts.controls.onKernelLost();

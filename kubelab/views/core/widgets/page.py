@@ -49,6 +49,7 @@ def load_stylesheet() -> str:
     editors = ("../../terminal_view/line_editor.css", "../../terminal_view/file_editor.css")
     sheets = (
         "view.css",
+        "working.css",
         *editors,
         "controls.css",
         "details.css",

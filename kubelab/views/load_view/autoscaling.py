@@ -24,13 +24,11 @@ from kubelab.views.core.desk import get_desk
 from kubelab.views.core.drawing.evidence import cite, cite_object, compute
 from kubelab.views.core.inspection.etcd_journal import get_key_of, get_prefix_of_kind
 from kubelab.views.load_view.clock import ns_to_view_time
-from kubelab.views.load_view.settings import describe_settings
+from kubelab.views.load_view.settings import CHECK, describe_settings
 
 Frame = dict[str, Any]
 # The times at which a count changed, each with the new count.
 Steps = list[tuple[float, int]]
-
-CHECK = "check"
 
 
 def get_creation_time(cluster: ClusterLike, scaler: Obj) -> float:
@@ -65,15 +63,16 @@ def describe_autoscaler(cluster: ClusterLike, cursor: Cursor, scaler: Obj, start
     }
     if metric:
         series = _identify_series(metric)
-        peak = max(
-            one.reading.measured for one in calculated if _identify_series(one.reading) == series
-        )
+        drawn = [one for one in calculated if _identify_series(one.reading) == series]
+        peak = max(one.reading.measured for one in drawn)
+        # The target's line is labeled at its end, whichever check is in focus.
+        latest = max(drawn, key=lambda one: one.event.id).reading
         data["metric"] = {
             "name": metric.metric,
             "series": series,
             "label": metric.label,
             "peak": metric.format_amount(peak),
-            "target": metric.format_amount(metric.target),
+            "target": latest.format_amount(latest.target),
         }
     if not data["wanted"]:
         # A custom resource can keep its size anywhere, and need not count its Ready pods.

@@ -25,9 +25,10 @@ from kubelab.views.core.drawing.picture import (
 )
 from kubelab.views.core.frames.words import plural
 from kubelab.views.load_view import drawing
-from kubelab.views.load_view.autoscaling import CHECK, Frame, Steps
+from kubelab.views.load_view.autoscaling import Frame, Steps
 from kubelab.views.load_view.clock import format_elapsed_time
 from kubelab.views.load_view.drawing import Chart
+from kubelab.views.load_view.settings import CHECK
 from kubelab.views.load_view.summary import list_held_stretches, measure_stretch
 
 # The height of each chart. Without a load, the others share the room of the first one.

@@ -40,15 +40,29 @@ def _get_event_topic(event: Event) -> str:
     return "marker" if markers.get_marker_label(event) else ""
 
 
-def _find_url(cluster: ClusterLike, event: int, load: Load) -> str:
-    """Return the URL that a load had at an event, because starting it again can change it."""
-    index = index_of(cluster, "load starts", _get_started_load)
-    number = index.find_last(load.name, event)
-    return str(cluster.trace[number - 1].detail["url"]) if number else load.spec.url
+def _describe_load(cluster: ClusterLike, event: int, load: Load) -> Frame:
+    """Return the URL and the rate that a load had at an event, because both can change."""
+    index, trace = index_of(cluster, "load settings", _get_settings_topic), cluster.trace
+    number = index.find_last(f"begin/{load.name}", event)
+    if event == len(trace) or not index.find_last(f"begin/{load.name}", len(trace)):
+        # A benchmark has no such event, and a saved history may begin after it.
+        url, rps, varies = load.spec.url, load.rps, callable(load.spec.rps)
+        is_running = load.is_running
+    elif number:
+        url, rps, varies = (trace[number - 1].detail[one] for one in ("url", "rps", "varies"))
+        ends = takewhile(lambda one: one > number, index.iter_backward("end", event))
+        is_running = not any(load.name in trace[one - 1].detail["loads"] for one in ends)
+        if varies and (seconds := _list_seconds(cluster, load, event, 1)):
+            rps = seconds[-1].requests
+    else:
+        url, rps, varies, is_running = load.spec.url, 0.0, False, False
+    return {"url": url, "rps": rps if is_running else 0.0, "varies": is_running and varies}
 
 
-def _get_started_load(event: Event) -> str:
-    return str(event.detail["load"]) if (event.target, event.verb) == ("load", "begin") else ""
+def _get_settings_topic(event: Event) -> str:
+    if event.target != "load" or event.verb not in ("begin", "end"):
+        return ""
+    return f"begin/{event.detail['load']}" if event.verb == "begin" else "end"
 
 
 def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -> Frame:
@@ -68,10 +82,8 @@ def build_frame(cluster: ClusterLike, cursor: Cursor, options: dict[str, Any]) -
         data |= {
             "name": name,
             "names": list(loads),
-            "url": _find_url(cluster, cursor.event, load),
-            "rps": load.rps if load.is_running else 0.0,
             "is_adjustable": not load.spec.workers,
-            "varies": load.is_running and callable(load.spec.rps),
+            **_describe_load(cluster, cursor.event, load),
         }
     seconds = _list_seconds(cluster, load, cursor.event, options["last"]) if load else []
     if scaler:

@@ -12,7 +12,7 @@ from kubelab.views.core.drawing.palette import get_actor
 
 # When markers are too close together, the one whose label comes first here is drawn.
 PRIORITY = (
-    *("fault", "rate", "HPA", "nodes", "probe", "rollout", "NotReady"),
+    *("fault", "rate", "HPA", "nodes", "probe", "rollout", "rollback", "NotReady"),
     *("scale", "exit", "endpoints"),
 )
 NODE_FAULTS = {"halt": "{} off", "begin": "{} on", "shut_down": "{} shuts down"}
@@ -68,6 +68,8 @@ def get_marker_label(event: Event) -> str:
         return "exit" if "ended" in detail else ""
     if detail.get("controller") == "endpointslice" and detail.get("act", IDLE) != IDLE:
         return "endpoints"
+    if "rolls_back" in detail:
+        return "rollback"
     return REASON_MARKERS.get(get_reason(detail), "") if "act" in detail else ""
 
 

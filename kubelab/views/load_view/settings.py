@@ -30,6 +30,8 @@ AMOUNTS = {"Utilization": "averageUtilization", "AverageValue": "averageValue", 
 UNITS = {"cpu": ("m", 1), "memory": ("Mi", 1000 * MEBIBYTE)}
 MAX_WINDOW_SECONDS, MAX_AMOUNT = 3600, 10**9
 APPLY_WIDTH = 64
+# The kind of a selected check.
+CHECK = "check"
 
 
 class Setting(TypedDict):
@@ -203,6 +205,9 @@ def _preview(
     if not edits:
         view.end_preview()
         return
+    if view.desk.selection and view.desk.selection[0] == CHECK:
+        # That check's calculation has the settings that the preview replaces.
+        view.desk.selection = None
     cluster = view.cluster.fork(view.cursor.event) if view.is_past else view.cluster
     commands, start_ns = sliders.build_commands(edits), cluster.world.now
     rehearsal = rehearse(cluster, commands)

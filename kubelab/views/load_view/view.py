@@ -26,7 +26,7 @@ from kubelab.views.core.kind import BY_CHAPTER
 from kubelab.views.core.stepping.steppers import AxisStepper, ChapterStepper
 from kubelab.views.core.view import Kind, View
 from kubelab.views.load_view import autoscaling_drawing, drawing, markers, settings
-from kubelab.views.load_view.autoscaling import CHECK, Frame
+from kubelab.views.load_view.autoscaling import Frame
 from kubelab.views.load_view.clock import format_elapsed_time, to_view_time
 from kubelab.views.load_view.drawing import (
     describe_caveats,
@@ -234,7 +234,7 @@ def build_details(
     cluster: ClusterLike, cursor: Cursor, data: Frame, kind: str, name: str
 ) -> list[list[str]]:
     """Explain the selected check, or a kind of failure with the path of its first request."""
-    if kind == CHECK:
+    if kind == settings.CHECK:
         check = data["autoscaler"]["focus"] if "autoscaler" in data else None
         if check is None or str(check["event"]) != name:
             return [["check", "not in the period shown"]]

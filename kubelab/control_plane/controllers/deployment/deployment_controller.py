@@ -199,7 +199,10 @@ class DeploymentController(Controller):
         if wait != new["spec"].get("minReadySeconds", 0):
             marked = with_(marked, ("spec", "minReadySeconds"), wait)
         if marked is not new:
-            self.decide("mark-revision", name=name_of(new), number=annotations_of(marked)[REVISION])
+            number = annotations_of(marked)[REVISION]
+            self.decide("mark-revision", name=name_of(new), number=number)
+            if get_revision(marked) > get_revision(new) > 0:
+                self.note(rolls_back=True)
             self.update(marked)
             return True
         text = annotations_of(new).get(REVISION, "")

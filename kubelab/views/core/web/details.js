@@ -1,6 +1,6 @@
 // The panel that describes the selected item. For an object or a key, it holds the YAML.
 
-import { button, make, put, table } from "./dom.js";
+import { button, listen, make, put, table } from "./dom.js";
 import { createYaml } from "./yaml.js";
 
 export function createDetails(send, parts) {
@@ -21,6 +21,8 @@ export function createDetails(send, parts) {
     // Whether the kernel has been asked for the YAML, and whether it has yet to send it.
     isRequested = false,
     isAwaited = false,
+    // Whether the panel has scrolled the page since the picture was last brought back.
+    wasRevealed = false,
     isNew = false;
 
   function fill(selected) {
@@ -47,8 +49,16 @@ export function createDetails(send, parts) {
 
   // Opening the panel may have scrolled the picture away.
   function returnToPicture() {
+    wasRevealed = false;
     for (const part of [parts.headline, parts.header]) part.scrollIntoView({ block: "nearest" });
   }
+
+  // The headline tells a control's result. A slider must not move away before it is released.
+  function onControlUsed({ type, target }) {
+    const isDone = type === "change" || target.closest("button[data-input]");
+    if (isDone && wasRevealed) returnToPicture();
+  }
+  for (const type of ["change", "click"]) listen(holder, type, onControlUsed);
 
   function dismiss() {
     onClose();
@@ -87,6 +97,7 @@ export function createDetails(send, parts) {
   // Bring a panel that has just opened into sight, and the picture too if both fit.
   function reveal(isAsked) {
     if (box.hidden || !(isNew || isAsked)) return;
+    wasRevealed = true;
     for (const part of [holder, box]) part.scrollIntoView({ block: "nearest" });
   }
   return { box, show, reveal, returnToPicture };

@@ -101,13 +101,14 @@ def shorten_error(error: str, limit: int = MAX_NOTE_LENGTH) -> str:
     first_line = error.partition("\n")[0]
     # What follows a long line is a listing, such as the diff of a refused update.
     error = " ".join((first_line if len(first_line) > limit else error).split())
-    error = omit_bulk(error, limit)
+    # A first layer of which nothing is left need not be hinted at.
+    error = omit_bulk(error, limit).replace("(…: ", "(")
     layers, _, cause = error.rpartition(": ")
     room = limit - min(len(cause), limit // 2) - len("…: ")
     # In a list of errors, the last one's cause would seem to belong to the first.
     is_list = ": [" in layers and cause.endswith("]")
     if len(error) > limit and len(layers) > room and not is_list:
-        error = f"{layers[:room].rsplit(' ', 1)[0]}…: {cause}"
+        error = f"{layers[:room].rsplit(' ', 1)[0].rstrip(':')}…: {cause}"
     return shorten_note(error, limit)
 
 

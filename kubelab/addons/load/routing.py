@@ -678,7 +678,7 @@ class Router:
             return target._replace(error="timeout", reason=reason)
         listener = kernel.find_listener(path.address, "TCP", path.port)
         if listener is None:
-            reason = self._explain_why_closed(path, pod)
+            reason = self._explain_why_closed(path, pod, client)
             return target._replace(error="refused", reason=reason, is_port_closed=True)
         owner = world.components[listener.owner]
         delay = round_trip_seconds(world, path.nodes)
@@ -696,11 +696,13 @@ class Router:
         reason = f"kubelab does not simulate load on {listener.pod or listener.owner}"
         return target._replace(error=UNSUPPORTED, reason=reason)
 
-    def _explain_why_closed(self, path: NetworkPath, pod: str) -> str:
+    def _explain_why_closed(self, path: NetworkPath, pod: str, client: str) -> str:
         """Explain why nothing listens at the end of a path."""
         runtime = self.generator.world.components.get(f"runtime/{path.nodes[-1]}")
         if "/" not in pod or runtime is None:
             return f"nothing listens on {join_host_port(path.address, path.port)}"
+        if pod == client:
+            return f"{pod} connects to itself, and is not listening on port {path.port}"
         if any(c.running and c.pod == pod for c in runtime.containers.values()):
             return f"the request was routed to {pod}, which is not listening on port {path.port}"
         return f"the request was routed to {pod}, whose container is not running"

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from kubelab.api import quantity
 from kubelab.api.helpers.podstatus import PodSummary, is_true
 from kubelab.api.helpers.revisions import REVISION
 from kubelab.api.helpers.status_conditions import get_condition
@@ -241,7 +242,10 @@ def get_container(pod: Obj, name: object) -> Obj:
 
 
 def describe_memory_limit(container: Obj) -> str:
-    return f"its memory limit is {get(container, 'resources', 'limits', 'memory') or 'not set'}"
+    limit = str(get(container, "resources", "limits", "memory") or "not set")
+    # The suffix m stands for a thousandth, and is easily written for Mi.
+    size = f", which is {float(quantity.parse(limit)):.12g} bytes" if limit.endswith("m") else ""
+    return f"its memory limit is {limit}{size}"
 
 
 def describe_exit(terminated: Obj) -> str:

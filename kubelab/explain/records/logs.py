@@ -13,6 +13,8 @@ MAX_READ_LINES = 20
 # The reasons with which containerd and Docker end a container whose program could not start.
 START_ERRORS = ("StartError", "ContainerCannotRun")
 ERROR_LINE = re.compile(r"\b(error|forbidden|denied|refused|failed|unauthorized)\b", re.IGNORECASE)
+# A sentence that goes on in an indented line, which a frame of a stack trace does not.
+WRAP = re.compile(r"(?<=[a-z])\n +(?!at |from )(?=[a-z-]+ [a-z])")
 # How clients report a failed lookup or request, often without any of the words above.
 NETWORK_ERROR = re.compile(
     r"bad address|(not|n't|unable to|failed to) (resolve|connect|find .*: )|connection refused"
@@ -31,7 +33,7 @@ def read_log(cluster: ClusterLike, node: str, space: str, pod: str, container: s
             if lines:
                 place = Obj(metadata=Obj(namespace=space), spec=Obj(nodeName=node))
                 text = mask_secrets(cluster, place, "\n".join(lines), status.asked_image)
-                return list(dict.fromkeys(text.split("\n")[::-1]))[::-1]
+                return list(dict.fromkeys(WRAP.sub(" ", text).split("\n")[::-1]))[::-1]
     return []
 
 

@@ -58,8 +58,19 @@ def describe_rule(gate: Obj, rule: Obj) -> str:
     """Say what one rule allows, as in `from app=api on port 80`."""
     home, is_ingress = split_name(gate["pod"])[0], gate["direction"] == "ingress"
     peers = describe_peers(rule, home if rule["miss"] == "namespace" else "")
-    ports = f" on port {' or '.join(rule['ports'])}" if rule["ports"] else ""
+    ports = f" on {_name_ports(rule['ports'], gate['port'])}" if rule["ports"] else ""
     return f"{'from' if is_ingress else 'to'} {peers}{ports}"
+
+
+def _name_ports(ports: Sequence[str], used: str) -> str:
+    """Name a rule's ports. TCP goes without saying, unless it is all that differs from `used`."""
+    whole = [f"any {one.removeprefix('any/')} port" for one in ports if one.startswith("any/")]
+    single = [
+        f"{one}/TCP" if used.startswith(f"{one}/") else one
+        for one in ports
+        if not one.startswith("any/")
+    ]
+    return " or ".join([f"port {' or '.join(single)}"] * bool(single) + whole)
 
 
 def describe_drop(gate: Obj, packet: str) -> str:

@@ -6,11 +6,13 @@ from pods, from nodes and, if it is exposed, from outside the cluster.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of
 from kubelab.api.selectors import selector_from_set
+from kubelab.explain.checkup.graph.builder import build_graph
+from kubelab.explain.checkup.record import find_app
 from kubelab.explain.health.clues import name_open_ports
 from kubelab.explain.health.doubts import (
     describe_unmapped_ports,
@@ -48,6 +50,7 @@ from kubelab.node.runtime.pod_clients import get_depth_change
 from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.kernel import Event
 from kubelab.sim.records.reason_names import Reason
+from kubelab.sim.records.reasons import Subject
 from kubelab.tools.oncall.answer import CERTAIN, LIKELY, UNKNOWN, Answer, format_count
 from kubelab.tools.oncall.case import Case, format_about, format_name
 from kubelab.tools.oncall.clients import DNS_SERVICE, follow_dns, has_dns
@@ -153,6 +156,13 @@ def _test_service(case: Case, service: Obj, answer: Answer) -> Answer:
         # Policies rarely allow for nodes.
         if not (result.is_denied and result.probe.client in nodes and clients)
     ]
+    if strangers := _find_strangers(case, service, results):
+        results = [result for result in results if result.probe.client not in strangers]
+        note = (
+            f"A NetworkPolicy keeps out {join_names(map(str, strangers))}, "
+            "but lets in every workload that is known to call this Service."
+        )
+        answer = answer._replace(notes=(*answer.notes, note))
     answer = answer._replace(root_cause=_find_root_cause(case, service, results))
     # The closed ports have been reported.
     results = [result for result in results if not (reasons and result.has_arrived)]
@@ -186,6 +196,22 @@ def _test_service(case: Case, service: Obj, answer: Answer) -> Answer:
         notes=notes + ("Only you know whether that is intended.",) * is_policy,
         sure=LIKELY if is_policy or "externalName" in spec else CERTAIN,
     )
+
+
+def _find_strangers(case: Case, service: Obj, results: list[Result]) -> list[Client]:
+    """Return the pods that a policy keeps out, if each known caller was tested and gets through."""
+    denied = dict.fromkeys(one.probe.client for one in results if one.is_denied)
+    if not (denied and all(one.pod for one in denied) and can_tell(case.problems)):
+        return []
+    graph, name = build_graph(case.problems, (), marks_causes=False), get_subject(service)
+    homes = {find_app(case.stored, get_subject(one)) for one in case.stored.list_pods(service)}
+    callers = {one.source for one in graph.arrows if one.target in (name, *homes)}
+
+    def find_apps(clients: Iterable[Client]) -> set[Subject]:
+        return {find_app(case.stored, Subject("Pod", one.pod)) for one in clients if one.pod}
+
+    allowed = find_apps(one.probe.client for one in results) - find_apps(denied)
+    return list(denied) if callers and callers <= allowed else []
 
 
 def _find_root_cause(case: Case, service: Obj, results: list[Result]) -> RootCause | None:

@@ -355,10 +355,13 @@ def _iter_shortages(
         apps = [
             (pods, sum(amounts[pod.key] for pod in pods)) for pods in _group_by_owner(node.pods)
         ]
+        last = None
         for pods, amount in sorted(apps, key=lambda row: (not is_suspect(row[0][0]), -row[1])):
-            if missing > 0 and amount and pods[0] not in holders:
+            # Of several apps that hold the same amount, none is more to blame than the others.
+            rank = is_suspect(pods[0]), amount
+            if (missing > 0 or rank == last) and amount and pods[0] not in holders:
                 holders += pods
-                missing -= amount
+                missing, last = missing - amount, rank
     if holders:
         yield Factor("pods", FIT, node.name, _get_keys(holders))
 

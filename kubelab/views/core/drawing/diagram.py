@@ -15,7 +15,7 @@ from itertools import pairwise
 from math import cos, hypot, pi, sin
 
 from kubelab.views.core.drawing.evidence import Fact
-from kubelab.views.core.drawing.fonts import clip_text, measure_text, wrap_text
+from kubelab.views.core.drawing.fonts import clip_text, clip_words, measure_text, wrap_text
 from kubelab.views.core.drawing.palette import SHADED
 from kubelab.views.core.drawing.picture import (
     HEIGHT,
@@ -86,7 +86,7 @@ def draw_paragraph(
     """Wrap text, starting on the baseline `y`. Return the markup and its height."""
     lines = wrap_text(words, room, size)
     if len(lines) > max_lines:
-        lines[max_lines - 1 :] = [clip_text(" ".join(lines[max_lines - 1 :]), room, size)]
+        lines[max_lines - 1 :] = [clip_words(" ".join(lines[max_lines - 1 :]), room, size)]
     step = size + 4
     markup = "".join(
         draw_text(x, y + row * step, line, size=size, fill=fill, anchor=anchor)

@@ -123,6 +123,18 @@ def clip_text(
     return _cut_middle(_shorten_names_in(words, room, size, bold, mono), room, size, bold, mono)
 
 
+def clip_words(text: str, room: float, size: float = 14) -> str:
+    """Fit a sentence into `room` by leaving out whole words from its middle."""
+    words = text.split()
+    # No word is narrower than half of the font size, with its space.
+    for kept in range(min(len(words), int(room / size * 2)), 1, -1):
+        start, end = words[: kept - kept // 2], words[len(words) - kept // 2 :]
+        cut = " ".join([*start, *["…"] * (kept < len(words)), *end])
+        if measure_text(cut, size) <= room:
+            return cut
+    return clip_text(text, room, size)
+
+
 @lru_cache(maxsize=1024)
 def _cut_end(words: str, room: float, size: float, bold: bool) -> str:
     if measure_text(words, size, bold) <= room:

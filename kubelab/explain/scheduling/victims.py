@@ -37,12 +37,14 @@ def explain_victims(scene: SchedulingScene, decision: Record) -> dict[str, Any] 
     who = (
         f"{victims} (priority {'at most ' * (len(set(chosen['victims'].values())) > 1)}{priority})"
     )
+    name, own = decision["pod"].rpartition("/")[2], get(scene.pod, "spec", "priority", default=0)
+    purpose = f" for {name} (priority {own})"
     place = {"node": node, "victims": list(chosen["victims"])}
     if spared := get(decision, "preemption", "spared"):
         budgets = list(dict.fromkeys(name for names in spared.values() for name in names))
         text = (
             f"PodDisruptionBudget {join_names(budgets)} spared {name_pods(scene, spared)}, "
-            f"so {who} had to leave {node} instead."
+            f"so {who} had to leave {node}{purpose} instead."
         )
         cause = {"criterion": "budget", "text": text, "pods": list(spared), "budgets": budgets}
         return cause | place
@@ -51,8 +53,7 @@ def explain_victims(scene: SchedulingScene, decision: Record) -> dict[str, Any] 
     rival = next((name for name in rivals if name != node), None)
     criterion, pods = "priority", list(chosen["victims"])
     if rival is None:
-        own = get(scene.pod, "spec", "priority", default=0)
-        why = f"{decision['pod'].rpartition('/')[2]} has priority {own}"
+        purpose, why = "", f"{name} has priority {own}"
         if len(candidates) > 1:
             why += ", and no other node had cheaper victims"
         elif decision.get("looked") == 1 < decision["total"]:
@@ -69,7 +70,7 @@ def explain_victims(scene: SchedulingScene, decision: Record) -> dict[str, Any] 
         names, highest = name_pods(scene, pods), max(others.values())
         why = COMPARISONS[criterion].format(rival=rival, pods=names, priority=highest)
         pods = [] if criterion == "chance" else pods
-    text = f"{to_upper(who)} had to leave {node}, because {why}."
+    text = f"{to_upper(who)} had to leave {node}{purpose}, because {why}."
     if chosen["violations"]:
         text = f"{text[:-1]}. Preemption breaks a PodDisruptionBudget if it has no other choice."
     return {"criterion": criterion, "text": text, "pods": pods, "budgets": [], **place}

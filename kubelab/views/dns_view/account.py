@@ -12,6 +12,7 @@ from kubelab.explain.readers.milestone_kinds import MilestoneKind
 from kubelab.explain.records.actions import has_changes
 from kubelab.explain.records.corefile import COREFILE
 from kubelab.explain.records.outages import list_stopped_components
+from kubelab.explain.sentences import to_lower
 from kubelab.explain.story import Story, get_story
 from kubelab.explain.traffic.dns.outcome import judge_lookup
 from kubelab.explain.traffic.dns.record import LookupRecord
@@ -110,6 +111,9 @@ def _describe_lookup(cluster: ClusterLike, cursor: Cursor) -> Account | None:
             title, why, is_failure = judge_lookup(LookupRecord.read(cluster, start, end.id)).caption
             # The ending of a lookup is its result, and a request ends there if its lookup fails.
             is_result = is_failure or cluster.trace[request - 1].verb not in PROGRAMS
+            last = next(one for one in reversed(events) if one.target == events[0].target)
+            if not is_result and last.detail.get("error"):
+                title = f"The request fails, although {to_lower(title)}"
             is_ending = cursor.chapter is not None and is_verdict(cursor.chapter)
             return Account(title, why, (start.id,), is_failure, is_result and is_ending)
         if start is None or is_address(start.detail["name"]):

@@ -53,7 +53,12 @@ def add_coredns(picture: Picture, data: Frame, x: float, y: float, w: float, h: 
     ink = "deep-alarm" if is_down else "deep-dns" if path["server"] else "ink"
     body += draw_label(14, 19, "CoreDNS", 80, size=14, bold=True, fill=ink)
     count = f"{ready['value']} ready"
-    body += draw_label(w - 12, 19, count, 70, size=12, fill="muted", anchor="end")
+    # Pods that a probe keeps killing are Ready between their restarts.
+    restarts, room = sum(one["restarts"] for one in servers), w - 110 - 20 * len(servers)
+    if restarts and ready["value"]:
+        wordings = f"{count}, {plural(restarts, 'restart')}", plural(restarts, "restart")
+        count = next((one for one in wordings if measure_text(one, 12) <= room), count)
+    body += draw_label(w - 12, 19, count, max(room, 70), size=12, fill="muted", anchor="end")
     if is_absent and h > 100:
         words = "Its pods are stopped or not ready. " * bool(servers) + "No name can be looked up."
         words = words if is_down else "Its pods have not started yet, because the cluster is new."
@@ -70,7 +75,7 @@ def add_coredns(picture: Picture, data: Frame, x: float, y: float, w: float, h: 
         name="kube-system/coredns",
         state="failed" if is_down else "waiting" if is_absent else "ready",
         label=f"CoreDNS, {count}",
-        facts=(ready,),
+        facts=(ready, constant(restarts)) if restarts else (ready,),
         stands_for=(f"*/{path['server'].partition('/')[2]}", *get_packet_patterns(path["address"])),
         acts=actor,
     )

@@ -7,6 +7,7 @@ from typing import Any, TypedDict
 
 from kubelab.api.helpers.status_conditions import is_ready
 from kubelab.api.objects import Obj, get, labels_of, name_of
+from kubelab.explain.health.inference import count_restarts
 from kubelab.explain.traffic.dns.meaning import get_service_label
 from kubelab.explain.traffic.packets import find_service
 from kubelab.network.resolvconf import CLUSTER_DNS, CLUSTER_DOMAIN
@@ -38,6 +39,7 @@ class CoreDnsPod(TypedDict):
     # Whether the API lists the pod as ready and its server is running.
     ready: bool
     stopped: bool
+    restarts: int
     address: str
     node: str
     fact: Fact
@@ -49,6 +51,7 @@ def list_servers(moment: Moment, event: int, stopped: set[str]) -> list[CoreDnsP
             name=name_of(pod),
             ready=is_ready(pod) and f"coredns/{name_of(pod)}" not in stopped,
             stopped=f"coredns/{name_of(pod)}" in stopped,
+            restarts=count_restarts(pod),
             address=get(pod, "status", "podIP", default=""),
             node=get(pod, "spec", "nodeName", default=""),
             fact=cite_object(pod, "metadata", "name", event=event, kind="Pod"),

@@ -34,6 +34,7 @@ from kubelab.views.core.view import View
 from kubelab.views.scheduler_view import replicas
 from kubelab.views.scheduler_view.decided import count_steps
 from kubelab.views.scheduler_view.other_apps import is_still_pending
+from kubelab.views.scheduler_view.record import list_preemptions
 from kubelab.views.scheduler_view.shown import find_subject
 
 PREEMPT = "Preempt"
@@ -77,10 +78,16 @@ def _join_replicas(cluster: ClusterLike, event: Event, stages: Stages) -> Stages
         return get_workload_colors(cluster).get_owner(Subject("Pod", key))
 
     owner = find_owner(stages.pod)
+    # The story of a victim's replacement begins with the pod that has preempted it.
+    preemptors = {
+        one.detail["pod"]
+        for one in list_preemptions(cluster, start - 1, event.id)
+        if owner in map(find_owner, one.detail["victims"])
+    }
 
     def get_replica(other: Event) -> str:
         key = get_event_pod(other)
-        if other.id < start or not key or find_owner(key) != owner:
+        if other.id < start or not key or (find_owner(key) != owner and key not in preemptors):
             return ""
         return key if other.id <= end or find_story_span(cluster, other.id)[0] == start else ""
 

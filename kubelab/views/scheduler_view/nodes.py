@@ -252,6 +252,8 @@ def _explain(rejection: Mapping[str, Any]) -> tuple[str, bool]:
 def _explain_shortage(resource: str, numbers: Mapping[str, int]) -> str:
     if resource == "pods":
         return f"is at its limit of {plural(numbers['of'], 'pod')}"
+    if not numbers["of"]:
+        return f"has no {resource}"
     requested = format_amount(resource, numbers["of"] - numbers["free"])
     capacity, wanted = format_resource(resource, numbers["of"]), numbers["asks"]
     return f"has {requested} of {capacity} requested, no room for {format_amount(resource, wanted)}"

@@ -76,12 +76,17 @@ def _get_preemption_topic(event: Event) -> str:
     return "preemption" if event.verb == "schedule_one" and event.detail.get("victims") else ""
 
 
+def list_preemptions(cluster: ClusterLike, since: int, until: int) -> list[Event]:
+    """List the decisions that preempted pods after one event and up to another, latest first."""
+    events = index_of(cluster, "preemptions", _get_preemption_topic)
+    later = takewhile(lambda one: one > since, events.iter_backward("preemption", until))
+    return [cluster.trace[one - 1] for one in later]
+
+
 def describe_removal(cluster: ClusterLike, attempt: Event, until: int) -> str:
     """Say whether the pod of an attempt, which is gone by an event, was preempted or deleted."""
-    events = index_of(cluster, "preemptions", _get_preemption_topic)
-    later = takewhile(lambda one: one > attempt.id, events.iter_backward("preemption", until))
-    pod = attempt.detail["pod"]
-    is_victim = any(pod in cluster.trace[one - 1].detail["victims"] for one in later)
+    later = list_preemptions(cluster, attempt.id, until)
+    is_victim = any(attempt.detail["pod"] in one.detail["victims"] for one in later)
     return "preempted" if is_victim else "deleted"
 
 

@@ -6,11 +6,14 @@ the verdict and the score move below the node.
 
 from __future__ import annotations
 
+import re
+
 from kubelab.api.helpers.amounts import format_amount
 from kubelab.api.selectors import Requirement
 from kubelab.control_plane.scheduler.decision import NOMINATED
 from kubelab.explain.readers.rejections import format_selector, shorten_key
 from kubelab.sim.interface.plurals import join_names
+from kubelab.sim.rng import ALPHABET
 from kubelab.views.core.drawing import chips
 from kubelab.views.core.drawing.diagram import (
     draw_card,
@@ -36,6 +39,8 @@ from kubelab.views.scheduler_view.bars import (
     list_factors,
 )
 from kubelab.views.scheduler_view.replicas import Replica
+
+GENERATED_NAME = re.compile(rf".+-([{ALPHABET}]{{5}})$")
 
 HEADER_HEIGHT, PENDING_HEIGHT, NOTES_HEIGHT, MAX_PITCH, STACKED_PITCH = 24, 30, 34, 60, 62
 MIN_PITCH = 20
@@ -325,9 +330,12 @@ def _name_victims(data: Frame, node: str, room: float) -> str:
     # The other steps of the story do not speak of the preemption.
     if data["is_at_step"] and data["unchecked"] != NOMINATED:
         return ""
-    words = f"evicted {join_names(key.rpartition('/')[2] for key in cause['victims'])}"
-    if measure_text(words, 12) <= room:
-        return words
+    names = [key.rpartition("/")[2] for key in cause["victims"]]
+    # The end of a generated name tells it from its replicas, and the headline has the app.
+    endings = [GENERATED_NAME.sub(r"…\1", name) for name in names]
+    for words in (f"evicted {join_names(one)}" for one in (names, endings)):
+        if measure_text(words, 12) <= room:
+            return words
     return f"evicted {plural(len(cause['victims']), 'pod')}"
 
 

@@ -52,7 +52,7 @@ def test_after_a_request_the_dns_tab_leads_with_its_lookup(page):
     enter(page, "kubectl run box --image=busybox -- sleep 3600", "skip 10s")
     enter(page, "kubectl exec box -- wget -T 2 -qO- web:81")
     page.select("tab", "dns")
-    assert page.head["sentence"]["what"].startswith("web resolves to")
+    assert page.head["sentence"]["what"].startswith("The request fails, although web resolves to")
     assert "has no port 81/TCP. It has 80/TCP." in page.head["sentence"]["why"]
 
 

@@ -270,6 +270,10 @@ def describe_clients(recent: Traffic, story: StoryState) -> Clients | None:
     traffic = story.ending.clients.traffic if story.ending else None
     if latest and latest["load"] and traffic and traffic.origin and traffic.origin.is_indirect:
         latest["backend"] = latest["backend"] or traffic.origin.address
+    if latest and latest["failed"] and not latest["load"] and (ending := story.ending):
+        # The story has gone on to a result in which nothing is broken.
+        is_outdated = ending.headline is not ending.change and not ending.has_breakage
+        latest["note"] = "failed earlier" if is_outdated else latest["note"]
     if story.ending is None or (latest and (latest["load"] or latest["failed"])):
         return latest
     probed = story.ending.clients

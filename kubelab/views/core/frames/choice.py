@@ -52,7 +52,7 @@ def choose_headline(
         return Headline.from_parts(causes.split_sentence(words.sentence))
     if "options" in question and not (frame.get("preview") or view.is_preview):
         return Headline(str(question["what"]).removesuffix("."), str(question["why"]))
-    if frame.get("preview") or frame.get("what_if") or frame.get("is_checkup"):
+    if any(map(frame.get, ("preview", "what_if", "is_outcome", "is_checkup"))):
         return _describe_picture(view, words)
     if standstill := _describe_standstill(view):
         return Headline(standstill, RUN_CLOCK)

@@ -42,6 +42,7 @@ from kubelab.explain.records.load_changes import Span, find_span, list_varying_l
 from kubelab.explain.records.outages import Outages
 from kubelab.explain.records.waits import MIN_WAIT_NS, Wait
 from kubelab.explain.records.writers import find_event_subject
+from kubelab.sim.host.gc_pause import pause_gc
 from kubelab.sim.kernel import SECOND, Event
 from kubelab.sim.records.hold_log import HoldChange
 from kubelab.sim.records.reason_names import Reason
@@ -196,8 +197,12 @@ class Story:
         """Drop the milestone of a hold that has ended within the wave in which it began."""
         if get_reason(hold).telling is Telling.ALWAYS or not self.waves:
             return
-        wave, mark = self.waves[-1], (MilestoneKind.HOLD, hold.reason, hold.subject)
-        kept = [one for one in wave.milestones if (one.kind, one.role, one.subject) != mark]
+        wave, mark = self.waves[-1], (MilestoneKind.HOLD, hold.reason)
+        kept = [
+            one
+            for one in wave.milestones
+            if one.subject != hold.subject or (one.kind, one.role) != mark
+        ]
         if kept and len(kept) < len(wave.milestones):
             wave.milestones, self._outline = kept, None
 
@@ -303,6 +308,7 @@ class Story:
             return False
         return not wait.cause or trace[wait.cause - 1].ns <= self.quiet_ns + MIN_WAIT_NS
 
+    @pause_gc()
     def _build_tail(self, cluster: ClusterLike) -> Chapter | None:
         world, trace, patience = cluster.world, cluster.trace, self.quiet_ns + MIN_WAIT_NS
         if self.is_cycling(cluster):
@@ -444,6 +450,7 @@ def find_latest_start(cluster: ClusterLike) -> int:
     return starts[-1] if starts else 0
 
 
+@pause_gc()
 def get_story(cluster: ClusterLike, event: int) -> Story:
     """Return the up-to-date story that an event belongs to."""
     trace, stories = cluster.trace, get_readings(cluster).stories

@@ -84,3 +84,13 @@ operator.attrgetter(
 )(kubelab)
 assert not hasattr(kubelab, "nothing")
 """)
+
+
+@pytest.mark.skipif(sys.version_info < (3, 15), reason="older versions ignore __lazy_modules__")
+def test_a_healthy_ending_loads_nothing_that_tries_a_fix():
+    loaded = list_loaded_modules(f"""{BOOT}
+c.kubectl("create deployment web --image=nginx"); c.settle(); views.scheduler(c).picture().svg()
+""")
+    assert "explain.checkup.findings" in loaded
+    unneeded = ("blame.search", "losses", "remedies", "restores", "trials")
+    assert [name for name in unneeded if f"explain.checkup.{name}" in loaded] == []

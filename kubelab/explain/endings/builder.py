@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+__lazy_modules__ = ["kubelab.explain.checkup.remedies"]
+
 from collections.abc import Sequence
 
 from kubelab.api.clusterlike import ClusterLike

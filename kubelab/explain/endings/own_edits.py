@@ -5,6 +5,8 @@ An ending never waits for the search. It shows the result once the user has aske
 
 from __future__ import annotations
 
+__lazy_modules__ = ["kubelab.explain.checkup.blame.search"]
+
 from collections.abc import Iterator
 
 from kubelab.api.clusterlike import ClusterLike

@@ -2,6 +2,12 @@
 
 from __future__ import annotations
 
+__lazy_modules__ = [
+    "kubelab.explain.checkup.losses",
+    "kubelab.explain.checkup.restores",
+    "kubelab.explain.checkup.trials",
+]
+
 from collections.abc import Callable, Mapping
 from functools import partial
 

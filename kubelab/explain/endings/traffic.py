@@ -160,13 +160,15 @@ class EndpointHistory:
                 self._read_slice(cluster, key, int(write["revision"]), event.ns)
 
     def _read_slice(self, cluster: ClusterLike, key: str, revision: int, ns: int) -> None:
-        old, new = (read_object(cluster, at, key) for at in (revision - 1, revision))
+        new = read_object(cluster, revision, key)
         if new and (name := labels_of(new).get("kubernetes.io/service-name")):
             service = Subject("Service", f"{namespace_of(new)}/{name}")
             slices = self._slices.setdefault(service, {})
             slices[key] = len(list_ready_endpoints(new))
-            totals = self._totals.setdefault(service, [(ns, len(list_ready_endpoints(old)))])
-            totals.append((ns, sum(slices.values())))
+            if service not in self._totals:
+                old = read_object(cluster, revision - 1, key)
+                self._totals[service] = [(ns, len(list_ready_endpoints(old)))]
+            self._totals[service].append((ns, sum(slices.values())))
 
     def find_interruption(self, story: Comparison, traffic: Traffic | None) -> Fact | None:
         """Return why requests failed, or else the worst moment of a Service that has recovered."""

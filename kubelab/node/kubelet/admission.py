@@ -53,11 +53,7 @@ def check_admission(worker: PodWorker) -> tuple[str, str] | None:
         or _check_os(pod)
     )
     rejection = rejection or check_resources(worker, allocatable)
-    rejection = (
-        rejection
-        or _check_node_affinity(pod, node)
-        or _check_host_ports(pod, [other.pod for other in _get_other_active_workers(worker)])
-    )
+    rejection = rejection or _check_node_affinity(pod, node) or _check_host_ports(worker)
     rejection = rejection or _check_taints(pod, node)
     return rejection
 
@@ -162,11 +158,12 @@ def _check_node_affinity(pod: Obj, node: Obj) -> tuple[str, str] | None:
     return "NodeAffinity", f"Predicate NodeAffinity failed: {message}"
 
 
-def _check_host_ports(pod: Obj, others: list[Obj]) -> tuple[str, str] | None:
-    wanted = get_host_ports(pod)
+def _check_host_ports(worker: PodWorker) -> tuple[str, str] | None:
+    wanted = get_host_ports(worker.pod)
     if not wanted:
         return None
-    taken = [port for other in others for port in get_host_ports(other)]
+    others = _get_other_active_workers(worker)
+    taken = [port for other in others for port in get_host_ports(other.pod)]
     if any(port.conflicts_with(other) for port in wanted for other in taken):
         message = "node(s) didn't have free ports for the requested pod ports"
         return "NodePorts", f"Predicate NodePorts failed: {message}"

@@ -12,6 +12,7 @@ import posixpath
 import re
 from collections.abc import Iterator, Sequence
 from difflib import get_close_matches
+from functools import lru_cache
 from ipaddress import ip_network
 from typing import TYPE_CHECKING
 
@@ -168,14 +169,20 @@ def read_servers(upstream: Sequence[Directive]) -> tuple[UpstreamServer, ...]:
     return tuple(servers)
 
 
+# Every pod checks the same few names, and the search for a typo is slow.
+@lru_cache(maxsize=256)
+def _is_unknown(name: str) -> bool:
+    """Check whether nginx would reject the name of a directive that is not simulated."""
+    is_known = HARMLESS.fullmatch(name) or name.partition("_")[0] in FIRST_WORDS.split()
+    return not is_known or bool(get_close_matches(name, SIMULATED, 1, 0.9))
+
+
 def _find_problem(directive: Directive, context: str) -> str:
     """Return nginx's error for a directive, or an empty string if it is valid."""
     name, words = directive.name, directive.words
     rules = SIMULATED.get(name) or LENIENT.get(name)
     if rules is None:
-        is_known = HARMLESS.fullmatch(name) or name.partition("_")[0] in FIRST_WORDS.split()
-        is_typo = get_close_matches(name, SIMULATED, 1, 0.9)
-        return f'unknown directive "{name}"' if is_typo or not is_known else ""
+        return f'unknown directive "{name}"' if _is_unknown(name) else ""
     contexts, least, most = rules
     if context not in contexts:
         return f'"{name}" directive is not allowed here'

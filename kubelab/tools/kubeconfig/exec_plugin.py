@@ -9,6 +9,8 @@ Upstream: client-go's plugin/pkg/client/auth/exec.
 
 from __future__ import annotations
 
+__lazy_modules__ = ["subprocess"]
+
 import json
 import os
 import subprocess

@@ -6,6 +6,8 @@ the changes that it lists are sufficient. It lists nothing if no change is known
 
 from __future__ import annotations
 
+__lazy_modules__ = ["kubelab.explain.checkup.losses", "kubelab.explain.checkup.trials"]
+
 from functools import partial
 
 from kubelab.api.clusterlike import ClusterLike

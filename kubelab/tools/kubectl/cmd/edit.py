@@ -8,6 +8,8 @@ Upstream: k8s.io/kubectl/pkg/cmd/util/editor.
 
 from __future__ import annotations
 
+__lazy_modules__ = ["tempfile"]
+
 import json
 import os
 import shlex

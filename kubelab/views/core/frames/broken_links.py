@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+__lazy_modules__ = ["kubelab.explain.checkup.remedies"]
+
 from typing import TYPE_CHECKING
 
 from kubelab.api.helpers.links.record import Grade

@@ -10,6 +10,7 @@ from collections.abc import Callable, Hashable, Iterable, Sequence
 from enum import Flag, auto
 
 from kubelab.explain.checkup import (
+    calls,
     data,
     databases,
     evictions,
@@ -44,7 +45,7 @@ type Detector = Callable[[Problems], Iterable[Concern]]
 DETECTORS: tuple[tuple[Detector, Needs], ...] = (
     (troubles.iter_faults, Needs.NOTHING),
     (troubles.iter_bad_settings, Needs.NOTHING),
-    (troubles.iter_troubles, Needs.NOTHING),
+    (calls.iter_troubles, Needs.NOTHING),
     (troubles.iter_dead_routes, Needs.OPEN | Needs.SIMULATED),
     (services.iter_service_doubts, Needs.OPEN | Needs.PRESENT),
     (loads.iter_failing_loads, Needs.OPEN),

@@ -6,15 +6,17 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, NamedTuple
 
+from kubelab.api.objects import name_of
 from kubelab.explain.apps.relations import Relations
 from kubelab.explain.checkup.databases import find_refused_login
+from kubelab.explain.checkup.graph.mentions import find_secret_variable
 from kubelab.explain.checkup.record import Concern, Harm, build_concern
 from kubelab.explain.checkup.services import iter_doubts
 from kubelab.explain.checkup.slowness import find_overload
 from kubelab.explain.checkup.troubles import build_from_problem
 from kubelab.explain.health import routes
 from kubelab.explain.health.inference import get_subject
-from kubelab.explain.health.problems import Problem, Problems
+from kubelab.explain.health.problems import Problem, Problems, build_problem
 from kubelab.explain.health.summary import explain
 from kubelab.explain.past import split_name
 from kubelab.explain.records.holds import find_subject, name_subject
@@ -22,6 +24,7 @@ from kubelab.explain.records.load_counts import list_latest_seconds
 from kubelab.explain.traffic.loads import find_target
 from kubelab.explain.traffic.packets import find_service
 from kubelab.network.headers import get_header
+from kubelab.sim.interface.plurals import join_names
 from kubelab.sim.records.reason_names import Reason
 from kubelab.sim.records.reasons import Subject
 
@@ -73,9 +76,11 @@ def iter_failing_loads(problems: Problems) -> Iterator[Concern]:
         key = origin.unserved or find_service(moment, origin.address, 0)[0]
         failed_at = Subject("Service", key)
         about = [one for end in (service, failed_at) if end for one in _list_ends(problems, end)]
-        about += list(_iter_routes(problems, get_header(first.spec.headers, "Host") or name))
+        host = get_header(first.spec.headers, "Host") or name
+        about += list(_iter_routes(problems, host))
         overloads = filter(None, (find_overload(problems, *one) for one in loads))
-        root = find_root(problems, origin) or next(overloads, None)
+        unserved = None if service else _find_classless_ingress(problems, host)
+        root = unserved or find_root(problems, origin) or next(overloads, None)
         concern = build_concern(
             problems,
             Harm.REQUESTS_FAIL,
@@ -110,6 +115,31 @@ def _iter_routes(problems: Problems, host: str) -> Iterator[Subject]:
                 yield get_subject(obj)
 
 
+def _find_classless_ingress(problems: Problems, host: str) -> Concern | None:
+    """Return why no controller has a rule for a host, if its Ingresses lack a class that exists."""
+    from kubelab.addons.ingress.nginx import find_controller, get_class
+
+    classes = list(map(name_of, routes.list_objects(problems, "IngressClass")))
+    subjects, own = list(_iter_routes(problems, host.partition("/")[0])), ""
+    for subject in subjects:
+        obj = find_subject(problems.stored.moment, subject) if subject.kind == "Ingress" else None
+        if obj is None or (own := get_class(obj)) in classes:
+            return None
+        if find_controller(problems.cluster.world, subject.key):
+            return None
+    if not (subjects and classes):
+        return None
+    subject, has = subjects[-1], f"the class {own}" if own else "no ingressClassName"
+    text = (
+        f"no controller serves {name_subject(subject)}: it has {has}, and the cluster has only "
+        f"the class{'es' if classes[1:] else ''} {join_names(classes)}"
+    )
+    problem = build_problem(subject, Reason.DEAD_ROUTE, text)
+    return build_concern(
+        problems, Harm.UNREACHABLE, subject, Reason.DEAD_ROUTE, text, problem=problem
+    )
+
+
 def _find_unnamed_service(problems: Problems, client: str, name: str) -> Problem | None:
     """Return why the Service that a client has looked up has no DNS record."""
     namespace = split_name(client)[0] or "default"
@@ -122,6 +152,11 @@ def _find_unnamed_service(problems: Problems, client: str, name: str) -> Problem
 def find_root(problems: Problems, origin: FailureOrigin) -> Concern | None:
     """Return what is wrong with the Service at which some requests began to fail, if anything."""
     stored = problems.stored
+    if origin.lookup:
+        client = Subject("Pod", origin.lookup[0])
+        if variable := find_secret_variable(problems, client, origin.lookup[1]):
+            text = f"the host in {variable}, which comes from a Secret, cannot be resolved"
+            return build_concern(problems, Harm.UNREACHABLE, client, variable, text)
     if origin.lookup and (problem := _find_unnamed_service(problems, *origin.lookup)):
         return build_from_problem(problems, problem)._replace(statement=explain(problem))
     key = origin.unserved or find_service(stored.moment, origin.address, 0)[0]

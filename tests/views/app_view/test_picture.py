@@ -204,6 +204,22 @@ def list_marks(answer):
     return [one.title for one in answer.graph.boxes if one.mark]
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("has_load", [False, True])
+def test_a_worker_that_exits_over_a_call_shares_its_cause(has_load):
+    c = backends.start(fork_settled(nodes=1), backends.serving(backends.URL))
+    add_worker(c, "tcp://db:5432")
+    if has_load:
+        c.load.start("http://api/", rps=5)
+    c.kubectl("scale deployment db --replicas=0")
+    c.run(40)
+    answer = c.diagnose()
+    (reason,) = answer.reasons
+    assert "Deployment db is scaled to 0" in reason
+    assert has_load or "exiting with code 1 when a call to db fails: Service db" in reason
+    assert list_marks(answer) == ["db"]
+
+
 @pytest.mark.sweep
 def test_each_app_that_is_locked_out_is_told_why():
     c = backends.start(fork_settled(nodes=1), backends.serving(backends.URL))
@@ -212,6 +228,22 @@ def test_each_app_that_is_locked_out_is_told_why():
     add_worker(c, backends.URL)
     c.run(30)
     assert "worker cannot log in: Deployment db ignores the new" in c.diagnose().text()
+
+
+@pytest.mark.slow
+def test_a_value_from_a_secret_is_not_shown_as_a_host():
+    c = fork_settled(nodes=1)
+    backends.set_password(c, "Hunter2")
+    c.add_image("api", backends.serving("{{ env.PASSWORD }}"))
+    backends.deploy(c, "api", "api:1", 80, "PASSWORD")
+    add_worker(c, "{{ env.PASSWORD }}")
+    c.run(20)
+    c.load.start("http://api/", rps=5)
+    c.run(6)
+    answer = c.diagnose()
+    assert list_calls(c).count("--> $PASSWORD: lookup fails") == 2
+    assert "the host in PASSWORD, which comes from a Secret" in answer.reasons[0]
+    assert "hunter2" not in (answer.text() + read_texts(answer._repr_html_())).lower()
 
 
 def start_site(options):
@@ -236,3 +268,24 @@ def test_the_cross_for_a_proxys_503_is_behind_its_route(command):
     red = {one.source.kind: one for one in c.diagnose().graph.arrows if one.failure}
     assert not red["load"].is_origin
     assert red["Ingress"].is_origin and not red["Ingress"].was_sent
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("options", "has"), [("", "no ingressClassName"), ("--class=traefik", "the class traefik")]
+)
+def test_a_load_names_the_class_for_which_its_ingress_is_ignored(options, has):
+    answer = start_site(options).diagnose()
+    assert f"no controller serves Ingress site: it has {has}, and" in answer.reasons[0]
+    assert list_marks(answer) == ["Ingress site"]
+
+
+@pytest.mark.slow
+def test_a_workers_missing_service_is_told_once():
+    c = fork_settled(nodes=1)
+    backends.set_password(c, backends.FIRST)
+    add_worker(c, "tcp://queue:5672")
+    c.run(30)
+    answer = c.diagnose()
+    assert answer.reasons[0].endswith("a call to queue fails: Service queue does not exist")
+    assert not answer.graph.doubts

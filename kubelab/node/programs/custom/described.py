@@ -279,6 +279,7 @@ class DescribedServer(Server):
             if call.required:
                 del self.pending[flow]
                 if flow <= START_FLOW:
+                    _record_fatal_call(process, self._render_url(process, call.url, pending))
                     process.exit(1)
                 else:
                     process.respond(flow, HttpResponse(call.error_status, f"{problem}\n"))
@@ -363,6 +364,17 @@ class CommandProgram(DescribedServer):
 
     def is_finite(self, process: Process) -> bool:
         return not self.repeated
+
+
+def _record_fatal_call(process: Process, url: str) -> None:
+    """Record the host and the port of the call because of which a program exits."""
+    with suppress(ValueError):
+        parts = logins.parse_database_url(url) or urlsplit(url if "://" in url else f"//{url}")
+        host = parts.host if isinstance(parts, logins.DatabaseUrl) else parts.hostname
+        port = parts.port or (443 if url.startswith("https:") else 80)
+        place = {"pod": f"{process.namespace}/{process.pod_name}", "container": process.config.name}
+        if host:
+            process.runtime.note(fatal_call={**place, "host": host, "port": port})
 
 
 def _get_call_budget(request: HttpRequest) -> int:

@@ -55,13 +55,18 @@ def test_a_reopened_cluster_does_not_repeat_the_event(tmp_path, nodes):
     assert list_messages(c) == [CORDONED]
 
 
-def test_the_events_do_not_rename_later_pods():
+@pytest.mark.parametrize("quiet_seconds", [0, 70])
+def test_the_events_do_not_rename_later_pods(quiet_seconds):
     """Recorded commands name the pods that replace those of a drained node."""
     names = []
     for command in ("cordon node-1", "label node node-1 a=b"):
         c = fork_settled(nodes=2)
+        # After a minute, the next Event has to wait for a new etcd lease.
+        c.run(quiet_seconds)
         c.kubectl(command)
         c.run(11)
+        c.kubectl("create deployment web --image=nginx")
+        c.run(1)
         body = {"metadata": {"generateName": "a-"}}
         answer = c.request("POST", "/api/v1/namespaces/default/configmaps", body)
         names.append(answer.body["metadata"]["name"])

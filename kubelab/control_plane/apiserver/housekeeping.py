@@ -12,7 +12,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, cast
 
 from kubelab.api import kinds
-from kubelab.api.objects import name_of
+from kubelab.api.helpers.cordons import CORDON_EVENT_REASONS
+from kubelab.api.objects import Obj, get, name_of
 from kubelab.api.rbac.rule_resolver import CACHES as RIGHTS
 from kubelab.control_plane.apiserver import bootstrap, identity
 from kubelab.control_plane.apiserver.access import role_reconciliation
@@ -28,6 +29,9 @@ COMPACTION_SECONDS = 300
 RECONCILE_SECONDS = 0.1
 # Upstream checks the `kubernetes` Service at this interval. Here, only a deletion starts the timer.
 SERVICE_RECONCILE_SECONDS = 10
+# An Event that waits for a new lease is created again, and draws a second UID from the stream that
+# names pods. Recorded attempts name pods, so a cordon's Events must not change which Event waits.
+SHARED_LEASE, CORDON_LEASE = 0, 1
 
 
 class HousekeepingMixin(Component):
@@ -40,8 +44,9 @@ class HousekeepingMixin(Component):
 
     def start_housekeeping(self) -> None:
         """Initialize the state and start the periodic tasks."""
-        self.event_lease = (0, 0, 0)
-        self.lease_waiters: list[int] = []
+        # For each group of Events: its lease, when its reuse ends, and how often it was used.
+        self.event_leases: dict[int, tuple[int, int, int]] = {}
+        self.lease_waiters: dict[int, list[int]] = {}
         # Whether reconciliation of the default roles has been scheduled.
         self.reconciles = False
         self.compaction = (0, 0)
@@ -143,27 +148,29 @@ class HousekeepingMixin(Component):
                 self.send(self.name, "request", self.name, 0, bootstrap.build_create_request(obj))
         self.note(missing=missing)
 
-    def acquire_event_lease(self, pending: PendingRequest) -> int:
+    def acquire_event_lease(self, pending: PendingRequest, event: Obj | None) -> int:
         """Return the lease for storing an Event, or 0 if the request must wait for a new one."""
-        lease, until, count = self.event_lease
+        group = CORDON_LEASE if get(event, "reason") in CORDON_EVENT_REASONS else SHARED_LEASE
+        lease, until, count = self.event_leases.get(group, (0, 0, 0))
         if lease and self.now < until and count < 1000:
-            self.event_lease = (lease, until, count + 1)
+            self.event_leases[group] = (lease, until, count + 1)
             return lease
-        self.lease_waiters.append(pending.token)
-        if len(self.lease_waiters) == 1:
+        waiting = self.lease_waiters.setdefault(group, [])
+        waiting.append(pending.token)
+        if len(waiting) == 1:
             request = records.LeaseGrantRequest(TTL=3660, ID=0)
-            self.etcd("lease_grant", request, "on_lease_granted")
+            self.etcd("lease_grant", request, "on_lease_granted", group)
         return 0
 
-    def on_lease_granted(self, result: Any, token: int) -> None:
+    def on_lease_granted(self, result: Any, group: int) -> None:
         """Store a newly granted Event lease and resume the requests that were waiting for it."""
-        waiting, self.lease_waiters = self.lease_waiters, []
+        waiting = self.lease_waiters.pop(group, [])
         if isinstance(result, records.Failure):
             # Asking again would go on forever while etcd is full.
             for waiter in waiting:
                 self.fail_request(waiter, result.message)
             return
-        self.event_lease = (result.ID, self.now + 60 * SECOND, 0)
+        self.event_leases[group] = (result.ID, self.now + 60 * SECOND, 0)
         for waiter in waiting:
             self.resume(waiter)
 

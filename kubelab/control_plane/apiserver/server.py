@@ -428,7 +428,7 @@ class APIServer(CacherMixin, WebhookMixin):
             return
         lease = 0
         if write.obj is not None and pending.route.kind.prefix == UNCACHED_PREFIX:
-            lease = self.acquire_event_lease(pending)
+            lease = self.acquire_event_lease(pending, write.obj)
             if not lease:
                 return
         pending.write = write

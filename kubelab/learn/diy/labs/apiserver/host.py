@@ -330,11 +330,11 @@ class APIServerHost(EmbeddingHost, server.APIServer):
             operation = None
         if operation is None:
             return outcome
+        write = operation.write
         if operation.method != "delete" and route.kind.prefix == UNCACHED_PREFIX:
-            operation.lease = self.acquire_event_lease(pending)
+            operation.lease = self.acquire_event_lease(pending, write.obj if write else None)
             if not operation.lease:
                 return None
-        write = operation.write
         if write is None or not etcd_keys.is_heartbeat(route.kind.kind, pending.current, write):
             self.promote()
         recorder.note_stages(self, pending)

@@ -205,7 +205,7 @@ def _find_strangers(case: Case, service: Obj, results: list[Result]) -> list[Cli
         return []
     graph, name = build_graph(case.problems, (), marks_causes=False), get_subject(service)
     homes = {find_app(case.stored, get_subject(one)) for one in case.stored.list_pods(service)}
-    callers = {one.source for one in graph.arrows if one.target in (name, *homes)}
+    callers = {one.source for one in graph.arrows if one.target == name or one.target in homes}
 
     def find_apps(clients: Iterable[Client]) -> set[Subject]:
         return {find_app(case.stored, Subject("Pod", one.pod)) for one in clients if one.pod}

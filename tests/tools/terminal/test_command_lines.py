@@ -141,7 +141,11 @@ def test_the_magic_uses_the_notebooks_folder_and_removes_nothing(c):
     magic(variables, "get cm a; find . -name a.yaml -delete")
     assert magic(variables, "get $(kubectl get -f a.yaml -o name) -o name") == "configmap/a\n"
     assert magic(variables, 'exec box -- sh -c "echo $HOSTNAME $(id -u)"') == "box 0\n"
-    assert c.terminal("k apply -f a.yaml") == 'error: the path "a.yaml" does not exist\n'
+    assert c.terminal("k apply -f a.yaml") == (
+        'error: the path "a.yaml" does not exist\n'
+        "kubelab: a.yaml is beside the notebook, but this terminal has its own files. "
+        'Pass `files="a.yaml"` to `c.terminal`.\n'
+    )
 
 
 def test_the_widget_replays_its_editor_and_ignores_tab(monkeypatch):

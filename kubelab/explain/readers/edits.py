@@ -1,7 +1,8 @@
 """The record of what the user's commands have changed, and of where each new value came from.
 
 The values are those of the stored versions. The API server's record of the request tells what the
-user sent from what the server filled in.
+user sent from what the server filled in. A value that replaces one which an import has hidden may
+be the same value, so it is no edit.
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ from typing import NamedTuple
 from kubelab.api.clusterlike import ClusterLike, SnapshotLike
 from kubelab.api.etcd_events import changes_keys
 from kubelab.api.helpers.links.record import FieldPath
+from kubelab.api.helpers.marks import may_be_equal, replace_marks
 from kubelab.api.helpers.revisions import get_revision
 from kubelab.api.objects import (
     Obj,
@@ -78,7 +80,8 @@ class Edit(NamedTuple):
     Attributes:
         steps: The way to the field in any version, for `read_field` and `write_field`.
         path: The way to it in `after`. A removed item has its position in `before`.
-        old: The stored value, or None. Show only `shown`, which has both values without passwords.
+        old: The stored value, or None. Show only `shown`, which has both values without passwords
+            and without the marks of an import.
         before: The whole object before the write, or None if it is new. `after` is its opposite.
         event: The event in which etcd stored the write, or 0 if that is not known.
         request: The event in which the user's client sent the request.
@@ -155,7 +158,7 @@ def merge_edits(edits: Iterable[Edit]) -> list[Edit]:
             merged = {k: it for k, it in merged.items() if it.subject != one.subject or not it.path}
         first = merged.get(repr(one.field), one)
         merged[repr(one.field)] = one if first is one else _join(first, one)
-    changed = [one for one in merged.values() if one.old != one.new]
+    changed = [one for one in merged.values() if not may_be_equal(one.old, one.new)]
     return sorted(changed, key=lambda one: (not _is_removal(one), one.old is None))
 
 
@@ -194,7 +197,7 @@ def list_revision_edits(moment: SnapshotLike, deployment: Obj) -> Iterator[tuple
     for old, new, replica_set in zip(versions, versions[1:], sets[1:], strict=False):
         base = Edit(subject, (), (), old, new, (None, None), Origin.REVISION, old, new)
         base = base._replace(revision=get_revision(replica_set))
-        yield replica_set, [_fill(moment, base, one) for one in list_edited_fields(old, new)]
+        yield replica_set, [_fill(moment, base, one) for one in _list_known_changes(old, new)]
 
 
 def _list_revisions(moment: SnapshotLike, workload: Obj) -> list[Obj]:
@@ -257,9 +260,13 @@ def _iter_edits(cluster: ClusterLike, write: Event) -> Iterator[Edit]:
                 origin=Origin.UNDO, revision=max(map(get_revision, chosen), default=0)
             )
         passage = read_passage(cluster, request.id)
-        for field in list_edited_fields(old, new):
+        for field in _list_known_changes(old, new):
             if found := _find_origin(base, field, passage):
                 yield _fill(moment, base, field)._replace(origin=found)
+
+
+def _list_known_changes(old: Obj, new: Obj) -> list[EditedField]:
+    return [one for one in list_edited_fields(old, new) if not may_be_equal(one.old, one.new)]
 
 
 def _is_deleted(obj: Obj | None) -> bool:
@@ -310,6 +317,8 @@ def _fill(moment: SnapshotLike, base: Edit, field: EditedField) -> Edit:
         stored = moment.list("Secret", base.subject.key.partition("/")[0])
         secrets = tuple(value for one in stored for value in iter_secret_values(one))
         shown = mask_passwords(field.old, secrets), mask_passwords(field.new, secrets)
+    # Like a password, a value with a mark is then neither quoted nor restored.
+    shown = replace_marks(shown[0], HIDDEN), replace_marks(shown[1], HIDDEN)
     return base._replace(
         steps=field.steps, path=field.path, old=field.old, new=field.new, shown=shown
     )

@@ -21,7 +21,7 @@ from collections.abc import Callable, Iterator
 from functools import cache, partial
 from typing import Any, NamedTuple
 
-from kubelab.api.helpers.marks import MARK, format_mark
+from kubelab.api.helpers.marks import format_mark, may_be_equal
 from kubelab.api.helpers.revisions import get_revision
 from kubelab.api.objects import Obj, controller_of, freeze, get, thaw
 from kubelab.api.schema import openapi
@@ -384,17 +384,7 @@ def _get_custom_rules() -> Rules:
 def differs_only_in_marks(old: Obj, new: Obj) -> bool:
     """Check whether a workload's template has changed only by values that replace its marks."""
     before, after = get(old, "spec", "template"), get(new, "spec", "template")
-    return bool(before != after) and _may_be_equal(before, after)
-
-
-def _may_be_equal(old: Any, new: Any) -> bool:
-    if isinstance(old, dict) and isinstance(new, dict):
-        return old.keys() == new.keys() and all(_may_be_equal(old[key], new[key]) for key in old)
-    if isinstance(old, list) and isinstance(new, list):
-        return len(old) == len(new) and all(map(_may_be_equal, old, new))
-    if isinstance(old, str) and isinstance(new, str) and (mark := MARK.search(old)):
-        return bool(new) and new.startswith(old[: mark.start()])
-    return bool(old == new)
+    return bool(before != after) and may_be_equal(before, after)
 
 
 def separate_revisions(items: list[Obj]) -> list[Obj]:

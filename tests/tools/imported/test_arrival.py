@@ -13,6 +13,8 @@ from kubelab.api import kinds
 from kubelab.api.objects import freeze
 from kubelab.api.schema import openapi
 from kubelab.cli.main import main
+from kubelab.explain.readers.edits import list_edits
+from kubelab.explain.wording.edits import describe_edit
 from kubelab.tools.imported import files, writer
 from kubelab.tools.imported.dump import Dump
 from kubelab.tools.imported.kubelet_messages import clean_message
@@ -310,6 +312,25 @@ def test_applying_the_real_command_does_not_repair_an_app(tmp_path, cpu):
     assert "whether the command of deployment/default/app changes" in ours.text()
     assert ("rolls out at all" in ours.text()) == (cpu == "10m")
     assert "<redacted-" not in ours.text()
+
+
+def test_a_hidden_value_is_no_known_change_and_is_never_restored():
+    c = Cluster(nodes=1, dns=False)
+    c.apply(CRASHING.replace("exit 1]", "sleep 9999], env: [{name: MODE, value: a}]"))
+    c.run(10)
+    ours, _ = import_twice(c)
+    ours.kubectl("set env deployment/app MODE=b")
+    assert list_edits(ours) == []
+    ours.kubectl("annotate deployment app team-")
+    patch = [{"op": "add", "path": "/spec/template/spec/containers/0/command", "value": ["false"]}]
+    ours.kubectl(["patch", "deployment", "app", "--type=json", "-p", json.dumps(patch)])
+    ours.run(60)
+    assert [describe_edit(one) for one in list_edits(ours)] == [
+        "removed the annotation team from Deployment app",
+        "changed command of Deployment app to [false]",
+    ]
+    answer = ours.diagnose("deployment/app")
+    assert "<redacted-" not in f"{answer.text()} {answer.to_dict()} {ours.diagnose()}"
 
 
 def test_pods_with_redacted_commands_run_on_full_nodes():

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from kubelab import Cluster
+from kubelab import Cluster, views
 from kubelab.api import kinds
 from kubelab.api.objects import freeze
 from kubelab.api.schema import openapi
@@ -331,6 +331,7 @@ def test_a_hidden_value_is_no_known_change_and_is_never_restored():
     ]
     answer = ours.diagnose("deployment/app")
     assert "<redacted-" not in f"{answer.text()} {answer.to_dict()} {ours.diagnose()}"
+    assert "redacted-" not in str(views.architecture(ours).end().state())
 
 
 def test_pods_with_redacted_commands_run_on_full_nodes():

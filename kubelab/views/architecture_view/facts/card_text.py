@@ -5,12 +5,14 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 
+from kubelab.api.helpers.marks import replace_marks
 from kubelab.api.objects import Obj, get
 from kubelab.explain.health import routes
 from kubelab.explain.readers.field_changes import REMOVED, FieldChange
 from kubelab.explain.readers.transitions import list_images
 from kubelab.explain.traffic.policies import describe_peers
 from kubelab.network.policy import PolicyRule, RuleCheck, parse_policy
+from kubelab.sim.records.passages import HIDDEN
 from kubelab.views.architecture_view.facts.store import summarize_object
 
 # No card has room for more characters than this.
@@ -65,6 +67,7 @@ def describe_change(change: FieldChange) -> str:
         old, new = old.splitlines(), new.splitlines()
     if isinstance(old, list) and isinstance(new, list):
         old, new = [one for one in old if one not in new], [one for one in new if one not in old]
+    old, new = replace_marks(old, HIDDEN), replace_marks(new, HIDDEN)
     before, after = ('""' if one == "" else format_value(one) for one in (old, new))
     if name == "image":
         before, after = _shorten_images(before, after)

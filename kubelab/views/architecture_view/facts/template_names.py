@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
+from kubelab.api.helpers.marks import MARK
 from kubelab.api.objects import Obj, get
 from kubelab.explain.records.secrets import mask_passwords
 from kubelab.sim.records.passages import HIDDEN
@@ -48,6 +49,9 @@ def name_templates(templates: Sequence[Fields], *, is_image_only: bool) -> list[
     for path in sorted(paths, key=_rank_path):
         values = [fields.get(path) for fields in templates]
         if values.count(values[0]) == len(values) or (is_image_only and path[-1] != "image"):
+            continue
+        # What an import has hidden may be the same in every template.
+        if MARK.search(str(values)):
             continue
         names = [_name_value(path, value, values) for value in values]
         names = [[one for one in own if not BARE_VALUE.fullmatch(one)] for own in names]

@@ -441,7 +441,7 @@ class RequestPlayer:
             self._record_result(time, request, result)
             return
         target, index, deadline, caller, depth, fallbacks, retries, _, history = frame
-        call = target.calls[index][0]
+        call, destination = target.calls[index]
         has_failed = not result.status or result.status >= 500
         if has_failed and time < deadline and (wait := waits.find_call_wait(target, call, result)):
             self.loads[request[0]].recorder.add_wait(wait, call.timeout)
@@ -450,7 +450,7 @@ class RequestPlayer:
                 result, target, 0, f"{target.pod} was waiting for {call.url}"
             )
         elif history is not None:
-            frame = frame._replace(history=extend_history(history, call.url, result.status))
+            frame = frame._replace(history=extend_history(history, destination.url, result.status))
             self.generator.apps.sample(self, time, request, frame, result)
             return
         elif has_failed and retries < call.retries:

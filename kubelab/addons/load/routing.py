@@ -10,6 +10,7 @@ The results are cached. The generator clears a cache before any event that could
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from functools import lru_cache
 from itertools import accumulate, pairwise
@@ -39,8 +40,10 @@ from kubelab.node.runtime.cri.container import Container
 from kubelab.node.runtime.cri.runtime_service import Runtime
 from kubelab.node.runtime.pod_clients import A_AND_AAAA
 from kubelab.node.runtime.process import Forward, NoAnswer, Process, Refuse
+from kubelab.node.runtime.secret_values import is_given_away
 from kubelab.node.runtime.work import SAMPLE_AGENT, Behavior, LiveProgram, OutboundCall, RequestWork
 from kubelab.sim.kernel import SECOND
+from kubelab.sim.records.passages import HIDDEN
 from kubelab.sim.rng import Rng
 from kubelab.sim.tree import EMPTY, Obj, with_
 
@@ -92,7 +95,8 @@ class Destination(NamedTuple):
     If `proxy` is set, it names the ingress controller that has received the request on `port`.
     `is_from_app` marks the call of a Python app, which a server never drops when it is abandoned.
     `servers` has the weight, the backup flag and the destination of each server of an upstream.
-    `login` is set if the client logs in to a database.
+    `login` is set if the client logs in to a database. `url` is that of a server's call, with all
+    that the call's own `url` hides. `is_host_secret` marks a host that is the value of a Secret.
     """
 
     key: str
@@ -104,6 +108,8 @@ class Destination(NamedTuple):
     is_from_app: bool = False
     servers: tuple[tuple[int, bool, Destination], ...] = ()
     login: logins.AppLogin | None = None
+    url: str = ""
+    is_host_secret: bool = False
 
 
 class RouteTarget(NamedTuple):
@@ -243,7 +249,22 @@ def _parse_request(
 def resolve_call(
     target: RouteTarget, process: Process, call: OutboundCall
 ) -> tuple[OutboundCall, Destination]:
-    """Pair a call that a target makes with its destination. Raises ValueError."""
+    """Pair a call, whose URL is then safe to show, with its destination. Raises ValueError."""
+    shown, destination = _parse_call(target, process, call)
+    destination, host = destination._replace(url=call.url), destination.host
+    secrets = process.runtime.secret_values.get(target.pod.partition("/")[0], ())
+    values = (one for one in secrets if one in process.env.values())
+    if any(is_given_away(one, host) for one in values):
+        # The scheme can be the same word, as in `postgres://postgres`.
+        pattern = rf"(?:^|(?<=//)){re.escape(host)}(?!://)"
+        url = re.sub(pattern, HIDDEN, shown.url, count=1, flags=re.IGNORECASE)
+        return shown._replace(url=url), destination._replace(is_host_secret=True)
+    return shown, destination
+
+
+def _parse_call(
+    target: RouteTarget, process: Process, call: OutboundCall
+) -> tuple[OutboundCall, Destination]:
     client = Client(target.pod, target.node, process.ip, process.lookup())
     if database := logins.parse_database_url(call.url):
         key = f"{client.node} {client.address} {call.url}"
@@ -526,7 +547,8 @@ class Router:
                 a for a in resolution.addresses if kernel.select_source(client.address, a)
             )
             if not addresses:
-                reason = f"{client.name} could not resolve {host} ({resolution.reply})"
+                name = HIDDEN if destination.is_host_secret else host
+                reason = f"{client.name} could not resolve {name} ({resolution.reply})"
                 target = RouteTarget(
                     _build_empty_path(destination), (client.name, ""), "dns", reason
                 )

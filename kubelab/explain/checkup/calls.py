@@ -89,6 +89,18 @@ def _follow_call(problems: Problems, pod: Obj, call: Obj) -> tuple[str, Concern 
     return host, find_root(problems, origin._replace(lookup=(key_of(pod), host)))
 
 
+def describe_hidden_failure(problems: Problems, pod: Obj, call: Event) -> str:
+    """Say that a pod's call fails, if any more would give away the value of a Secret."""
+    moment, host = problems.stored.moment, call.detail.get("host") or call.detail.get("name")
+    if not (host and (variable := find_secret_variable(problems, get_subject(pod), host))):
+        return ""
+    # The name of a Service is no secret.
+    meant = Relations(moment).list_destinations(host, namespace_of(pod))
+    if any(one.kind == "Service" and find_subject(moment, one) for one in meant):
+        return ""
+    return f"a call to the host in {variable}, which comes from a Secret, fails"
+
+
 def _append(problem: Problem, cause: Problem | None) -> Problem:
     """Continue a chain of problems with another."""
     return problem._replace(cause=_append(problem.cause, cause) if problem.cause else cause)

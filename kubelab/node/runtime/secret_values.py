@@ -11,6 +11,7 @@ import re
 from collections.abc import Iterator
 from contextlib import suppress
 from functools import lru_cache
+from urllib.parse import urlsplit
 
 from kubelab.api.objects import Obj
 from kubelab.sim.records.passages import HIDDEN
@@ -31,6 +32,13 @@ def iter_secret_values(secret: Obj) -> Iterator[str]:
             if text := base64.b64decode(encoded).decode(errors="replace").strip():
                 lines = map(str.strip, text.splitlines())
                 yield from (text, encoded, *(one for one in lines if len(one) >= MIN_LINE_LENGTH))
+
+
+def is_given_away(value: str, host: str) -> bool:
+    """Check whether a host shows a value. The host of a whole URL is only a harmless part of it."""
+    with suppress(ValueError):
+        return "://" not in value and urlsplit(f"//{value.strip()}").hostname == host.lower()
+    return False
 
 
 def mask_values(text: str, values: tuple[str, ...], image: str) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from kubelab.api.objects import Obj, namespace_of
+from kubelab.explain.checkup.calls import describe_hidden_failure
 from kubelab.explain.health.inference import is_active
 from kubelab.explain.traffic.own_requests import (
     build_probes,
@@ -45,6 +46,7 @@ def replay_requests(
         return (), ()
     calls = list_recent_calls(case.cluster, pod)
     if not is_active(pod):
+        calls = [one for one in calls if not describe_hidden_failure(case.problems, pod, one)]
         failure = recall_failure(case.cluster, calls)
         return (f"when it ran: {failure}",) if failure else (), ()
     client = get_client(pod)
@@ -62,4 +64,8 @@ def replay_requests(
             key, _ = find_service(case.stored.moment, detail["connects"], detail["port"])
             if key and not result.is_denied and (service := case.find("Service", key)):
                 parts += case.follow_unhealthy(service)
-    return tuple(dict.fromkeys(explain_failure(twin, result) for result in failed)), parts
+    reasons = (
+        describe_hidden_failure(case.problems, pod, one.events[0]) or explain_failure(twin, one)
+        for one in failed
+    )
+    return tuple(dict.fromkeys(reasons)), parts

@@ -11,6 +11,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.api.objects import Obj, get, key_of, labels_of, name_of, namespace_of
 from kubelab.api.selectors import selector_from_set
+from kubelab.explain.checkup.calls import describe_hidden_failure
 from kubelab.explain.checkup.graph.builder import build_graph
 from kubelab.explain.checkup.record import find_app
 from kubelab.explain.health.clues import name_open_ports
@@ -320,7 +321,8 @@ def _follow_calls(case: Case, twin: ClusterLike, events: list[Event]) -> list[st
                 start, end = result.events[0], result.events[-1].id
                 verdict = describe_request(twin, start, end, "The server's own request")
         if verdict.is_failure:
-            return [to_lower(verdict.text).removesuffix(".")]
+            hidden = describe_hidden_failure(case.problems, pod, call) if pod else ""
+            return [hidden or to_lower(verdict.text).removesuffix(".")]
     return []
 
 

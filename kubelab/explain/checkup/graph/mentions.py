@@ -4,9 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from contextlib import suppress
 from typing import NamedTuple
-from urllib.parse import urlsplit
 
 from kubelab.api.helpers.links.table import get_pod_path
 from kubelab.api.objects import EMPTY, Obj, get, namespace_of
@@ -20,6 +18,7 @@ from kubelab.node.runtime import images
 from kubelab.node.runtime.custom_images.description import PLACEHOLDER
 from kubelab.node.runtime.custom_images.image import CustomImage
 from kubelab.node.runtime.custom_images.store import added_images, find_image
+from kubelab.node.runtime.secret_values import is_given_away
 from kubelab.sim.records.reasons import Subject
 
 # A bare word is a host only in such a variable. `PGUSER=postgres` names no Service.
@@ -74,7 +73,7 @@ def iter_mentions(problems: Problems, workload: Obj) -> Iterator[Mention]:
 def find_secret_variable(problems: Problems, client: Subject, host: str) -> str:
     """Return the variable whose value from a Secret would be given away by showing a host.
 
-    The client is a pod or a workload. The host of a whole URL is only a harmless part of its value.
+    The client is a pod or a workload.
     """
     obj = find_subject(problems.stored.moment, client) if "/" in client.key else None
     if obj is None:
@@ -83,10 +82,8 @@ def find_secret_variable(problems: Problems, client: Subject, host: str) -> str:
     for container in (*(spec.get("initContainers") or ()), *(spec.get("containers") or ())):
         values, secret = _read_variables(problems, namespace_of(obj), container, None)
         for name, value in values.items():
-            with suppress(ValueError):
-                if name in secret and "://" not in value:
-                    if urlsplit(f"//{value.strip()}").hostname == host.lower():
-                        return name
+            if name in secret and is_given_away(value, host):
+                return name
     return ""
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from kubelab import Cluster
+from kubelab import Cluster, views
 from kubelab.explain.checkup.findings import run_checkup
 from kubelab.explain.health.problems import Problems
 from kubelab.node.programs.logins import hide_login
@@ -326,3 +326,19 @@ def test_another_protocol_only_connects_also_under_load(lab, url, image, port):
     c.kubectl("delete pod broker --now")
     c.run(6)
     assert "fail, because Service broker has no" in list_findings(c)[0]
+
+
+def test_a_host_from_a_secret_stays_out_of_a_loads_failures_and_their_explanations(lab):
+    c = lab.c
+    set_password(c, "zq7Ledger9")
+    c.add_image("api", serving("http://{{ env.HOST }}/"))
+    deploy(c, "api", "api:1", 80, "HOST")
+    c.run(10)
+    c.load.start("http://api/", rps=10)
+    c.run(3)
+    failures = repr(c.load.stats().failures)
+    assert "call to http://(hidden)/ failed" in failures and "resolve (hidden)" in failures
+    answers = [str(c.diagnose(one)) for one in ("service/api", "deployment/api")]
+    assert all("the host in HOST" in one for one in answers)
+    states = [show(c).end().state() for show in (views.architecture, views.load)]
+    assert "zq7ledger9" not in f"{failures} {answers} {states}".lower()

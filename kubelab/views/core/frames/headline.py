@@ -29,7 +29,7 @@ from kubelab.explain.chapters.grouping import MAX_TOLD_WORKLOADS
 from kubelab.explain.chapters.latest_change import find_latest_change
 from kubelab.explain.chapters.outline import describe_change
 from kubelab.explain.checkup.loads import iter_failing_targets
-from kubelab.explain.endings.record import Rank
+from kubelab.explain.endings.record import Ending, Rank
 from kubelab.explain.endings.traffic import are_failures_outdated, is_own_outage, measure_traffic
 from kubelab.explain.endings.wording import (
     MAX_LENGTH,
@@ -116,14 +116,17 @@ class Headline(NamedTuple):
     def to_sentence(self) -> dict[str, str]:
         """Return the whole `text`, its first clause as a sentence, and its second line."""
         first, second = self.split_lines()
+        text = f"{first} {second}".strip()
+        lines = (self.details or "").splitlines()
+        details = "\n".join(one for one in lines if one.lower() not in text.lower())
         return {
             "actor": self.actor,
             "who": self.who,
             "what": self._replace(tail="").split_lines()[0],
             "why": second,
-            "text": f"{first} {second}".strip(),
+            "text": text,
             **(FAILED if self.is_failure else {}),
-            **({} if self.details is None else {"details": self.details}),
+            **({} if self.details is None else {"details": details}),
         }
 
     def to_spans(self) -> list[list[tuple[str, str]]]:
@@ -329,11 +332,19 @@ def describe_ending(view: View, ending: Chapter) -> Headline:
         ending.title,
         f"{ending.why} {timing}".strip(),
         is_failure=ending.is_failure or is_outage,
-        details="\n".join(list_details(ending.ending)) if ending.ending else None,
+        details=_write_details(view, ending.ending) if ending.ending else None,
         cause=projection.describe_failure(ending),
         timing=timing,
         tells_traffic=True,
     )
+
+
+def _write_details(view: View, ending: Ending) -> str:
+    lines = list_details(ending)
+    if view.kind.component and ending.standing:
+        # A component's account may take the place of the sentence with the checkup's finding.
+        lines = [*list_details(ending._replace(standing=())), *lines]
+    return "\n".join(dict.fromkeys(lines))
 
 
 def _describe_wait(view: View, wait: Wait) -> Headline:

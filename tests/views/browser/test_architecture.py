@@ -96,7 +96,9 @@ def test_a_fork_is_compared_side_by_side(stage, cluster):
     fork.get_by_text("Explain", exact=True).click()
     fork.get_by_role("button", name="Show both side by side").click()
     futures = stage.page.locator(".kl[data-view=futures]")
-    assert "differ in 1 place" in futures.locator(".kl-sentence").inner_text()
+    sentence = futures.locator(".kl-sentence").inner_text()
+    assert "Only in “What if”, the scheduler is stopped." in sentence
+    assert "scheduler: running → stopped." in sentence
 
 
 @pytest.mark.parametrize(

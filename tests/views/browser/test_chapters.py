@@ -95,8 +95,11 @@ def test_a_projector_shows_every_option_of_a_quiz(stage):
 
 def test_an_ending_keeps_an_older_problem_behind_details(stage):
     c = build_cluster()
-    c.terminal("kubectl run typo --image=ngnix; skip 30s; kubectl scale deploy web --replicas=4")
+    c.terminal("kubectl run slip --image=rediss; kubectl run typo --image=ngnix; skip 30s")
+    c.terminal("kubectl scale deploy web --replicas=4")
     sentence = stage.show(views.architecture(c, by="chapter").end()).root.locator(".kl-sentence")
+    # An ending has room for one finding of the checkup.
+    assert "Also, pod slip is in ImagePullBackOff" in sentence.inner_text()
     assert "typo" not in sentence.inner_text() and stage.layout_problems() == []
     sentence.get_by_role("button", name="Details of this ending").click()
     assert "ngnix cannot be pulled" in sentence.inner_text()

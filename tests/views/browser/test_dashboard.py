@@ -33,10 +33,10 @@ def page(notebook: Notebook) -> Any:
     return notebook.page
 
 
-def test_attention_leads_to_the_reasons_by_one_click(lab: Lab, page: Any) -> None:
-    """One click on a pending pod shows what each node lacks."""
+def test_attention_leads_to_the_reasons(lab: Lab, page: Any) -> None:
+    """Choosing a pending pod in the list shows what each node lacks."""
     view = page.locator(".kl[data-view=dashboard]")
-    Bench(view).press(PROBLEM)
+    Bench(view).press("Needs attention: 1").press(PROBLEM)
     assert "no node fits" in Bench(view).sentence.lower()
     lacks = [words.partition(",")[0] for words in drawn(view) if "no room for 30" in words]
     assert sorted(lacks) == ["has 0 of 4 CPU requested", *["has 0.1 of 4 CPU requested"] * 2]
@@ -52,7 +52,7 @@ def test_a_tab_shows_its_part_of_what_is_selected(lab: Lab, page: Any) -> None:
     view = page.locator(".kl[data-view=dashboard]")
     tabs = view.locator(".kl-tabs > button")
     assert tabs.all_text_contents() == ["Map", "Scheduler", "etcd", "DNS", "Node"]
-    Bench(view).press(PROBLEM)
+    Bench(view).press("Needs attention: 1").press(PROBLEM)
     shown = {
         "scheduler": "no room for 30",
         "etcd": "big",

@@ -55,7 +55,8 @@ def test_output_is_shown_from_its_heading_and_the_editor_covers_nothing(stage, v
         stage.root, ".kt-line"
     )
     assert bench.press("Back") and not output.is_visible() and find_overlaps(stage.root) == []
-    bench.type("kubectl edit deployment web")
+    assert "the past" in bench.type("kubectl edit deployment web").error
+    bench.press("Do it in the present")
     assert get_focus(stage) == "File contents" and find_overlaps(stage.root) == []
     assert find_out_of_sight(stage.root, ".kl-editor, .ke-key:text-is('replicas') >> nth=1") == []
 

@@ -137,7 +137,7 @@ def test_a_packet_that_wakes_a_node_has_only_its_own_hops():
     ("fault", "spec", "reason"),
     [
         (lambda c: c.faults.stop("scheduler"), {}, "is stopped"),
-        (lambda c: c.faults.partition(["scheduler"]), {}, "cannot reach an API server"),
+        (lambda c: c.faults.partition(["scheduler"]), {}, "partition cuts the scheduler off"),
         (lambda c: None, {"schedulerName": "other"}, "no scheduler has that name"),
         (lambda c: None, {"schedulingGates": [{"name": "a.io/b"}]}, "scheduling gate"),
     ],

@@ -159,8 +159,8 @@ def test_each_score_is_explained_from_its_inputs():
     ("component", "reason"),
     [
         ("scheduler", "The scheduler is stopped"),
-        ("apiserver-1", "cannot reach an API server"),
-        ("etcd-1", "cannot write to etcd"),
+        ("apiserver-1", "cannot bind the pod, because the API server is stopped"),
+        ("etcd-1", "cannot bind the pod, because etcd-1 is stopped"),
     ],
 )
 def test_a_preview_says_what_would_prevent_it(component, reason):

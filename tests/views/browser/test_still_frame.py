@@ -86,7 +86,7 @@ def test_step_a_change_and_a_tab_uncover_the_picture(stage):
     change = "kubectl create configmap a; seq 60"
     for act in (
         lambda: bench.press("Step through"),
-        lambda: bench.type(change),
+        lambda: bench.type(change).press("Do it in the present"),
         lambda: bench.tab("DNS"),
     ):
         assert covers_picture(bench.type("seq 60").root)

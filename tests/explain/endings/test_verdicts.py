@@ -112,7 +112,8 @@ def test_a_verdict_is_about_the_typed_request_and_follows_the_servers_call(fault
     assert page.head["sentence"]["what"] == verdict and cause in page.head["sentence"]["why"]
     page.select("tab", "dns")
     sentence = page.head["sentence"]
-    assert sentence["what"].startswith("shop resolves to") and verdict in sentence["why"]
+    lead = "The request fails, although " if headline == "times out" else ""
+    assert sentence["what"].startswith(f"{lead}shop resolves to") and verdict in sentence["why"]
     assert fault == "true" or cause in sentence["why"]
     assert fault == "true" or cause in c.diagnose("pod/client").text()
 

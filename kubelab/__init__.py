@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from kubelab.tools.kubectl.errors import KubectlError
 
 # This is the only place that defines the version. A release is tagged `v` followed by it.
-__version__ = "0.15.0"
+__version__ = "0.16.0"
 __all__ = ["DEMO_SHOP", "ApiError", "Cluster", "KubectlError", "editable", "load_ipython_extension"]
 
 _export_lazily(

@@ -278,13 +278,13 @@ class HorizontalController(Controller):
         first: MetricError | None = None
         statuses: list[Obj] = []
         failed = 0
-        for metric, response in zip(
-            scaler["spec"].get("metrics") or NOTHING, responses, strict=False
-        ):
+        metrics = scaler["spec"].get("metrics") or NOTHING
+        for position, (metric, response) in enumerate(zip(metrics, responses, strict=False)):
             try:
                 proposal = hpametrics.compute_replicas_for_metric(metric, scene, response)
                 statuses.append(proposal.status)
-                best = proposal if best is None or proposal.size > best.size else best
+                if best is None or proposal.size > best.size:
+                    best = proposal._replace(reading=proposal.reading._replace(position=position))
             except MetricError as error:
                 self.recorder.event(scaler, "Warning", error.reason, error.text)
                 failed += 1

@@ -120,14 +120,6 @@ def compute_replicas_for_metric(
 
     `answer` is the adapter's response, or None if no API serves this type of metric.
     """
-    proposal = _compute_for_type(metric, scene, answer)
-    position = scene.scaler["spec"]["metrics"].index(metric)
-    return proposal._replace(reading=proposal.reading._replace(position=position))
-
-
-def _compute_for_type(
-    metric: Obj, scene: MetricContext, answer: Response | None
-) -> ReplicaProposal:
     type_ = metric.get("type", "")
     if type_ in ("Resource", "ContainerResource"):
         return _compute_for_resource_metric(metric, scene, type_ == "ContainerResource")

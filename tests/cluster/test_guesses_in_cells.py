@@ -39,10 +39,15 @@ def test_an_edited_cell_is_told_how_to_run_again(c, run, cell):
     assert c.get("deployment/web")["spec"]["replicas"] == 2
 
 
-def test_a_conflict_with_another_cell_or_within_one_run_gets_no_advice(run):
-    assert run(f"{CREATE.format(2)}; {CREATE.format(3)}", "first")._render_traceback_() == [EXISTS]
+def test_a_conflict_with_another_cell_or_within_one_run_is_no_leftover(run):
+    shown = [
+        EXISTS,
+        "kubelab: This command only creates, and has not changed the existing object. "
+        "Use `kubectl edit deployment web`, or delete it first.",
+    ]
+    assert run(f"{CREATE.format(2)}; {CREATE.format(3)}", "first")._render_traceback_() == shown
     for _ in range(2):
-        assert run(CREATE.format(3), "second")._render_traceback_() == [EXISTS]
+        assert run(CREATE.format(3), "second")._render_traceback_() == shown
 
 
 def test_a_script_gets_the_output_in_its_traceback(c):

@@ -47,7 +47,8 @@ class KubectlError(Exception):
     def _render_traceback_(self) -> list[str]:
         """Show kubectl's output in a notebook, without a traceback."""
         lines = [*self.stdout.splitlines(), *self.stderr.splitlines()] or [str(self)]
-        return [*lines, *self.__notes__, *(f"kubelab: {one}" for one in self.list_hints())]
+        # A note knows more about the failure than a hint, which has only the command and its error.
+        return [*lines, *(self.__notes__ or (f"kubelab: {one}" for one in self.list_hints()))]
 
 
 class CommandError(Exception):

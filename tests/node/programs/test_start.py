@@ -176,7 +176,9 @@ def test_people_borrow_tools_but_neither_shells_nor_servers(c):
         ("cmd: exec app", {}, "running"),
         ('cmd: [/run.sh]\nfiles: {/run.sh: "#!/bin/sh\\nexec app\\n"}', {}, "running"),
         ('cmd: [/run.sh]\nfiles: {/run.sh: "#!/bin/bash\\nexec app\\n"}', {}, 255),
-        ("format: 1", {"command": ["anything"]}, "running"),
+        # The pod runs once, so an unknown command is taken for a task such as a migration.
+        ("format: 1", {"command": ["anything"]}, 0),
+        ("format: 1", {}, "running"),
         ("user: web", {"securityContext": {"runAsNonRoot": True}}, "CreateContainerConfigError"),
     ],
 )
@@ -190,8 +192,8 @@ def test_a_named_user_has_an_account_and_a_newer_format_is_refused(c):
     c.add_image("mine", "ports: [80]\nuser: web")
     run(c, "mine")
     assert c.kubectl("exec p -- id").startswith("uid=1000(web) gid=1000(web)")
-    with pytest.raises(ValueError, match="only reads formats 1 to 2"):
-        c.add_image("other", "future: 1\nformat: 3")
+    with pytest.raises(ValueError, match="only reads formats 1 to 3"):
+        c.add_image("other", "future: 1\nformat: 4")
 
 
 def test_the_tools_show_the_record(c):

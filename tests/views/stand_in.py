@@ -8,6 +8,7 @@ and each step plays one, so the test controls exactly what the view sees.
 from __future__ import annotations
 
 from contextlib import nullcontext
+from functools import cached_property
 from types import SimpleNamespace
 from typing import Any, NamedTuple
 
@@ -80,11 +81,18 @@ class Moment:
 
     def get(self, kind: str, name: str, namespace: str = "default") -> Any:
         """Return an object, or raise KeyError if it does not exist."""
-        for obj in self.list(kind):
-            if obj["metadata"]["name"] == name:
-                if obj["metadata"].get("namespace", namespace) == namespace:
-                    return obj
+        for obj in self.by_name.get((kind, name), ()):
+            if obj["metadata"].get("namespace", namespace) == namespace:
+                return obj
         raise KeyError(name)
+
+    @cached_property
+    def by_name(self):
+        index = {}
+        for kv in self.keys():
+            name = get(kv.value, "metadata", "name")
+            index.setdefault((kv.value.get("kind"), name), []).append(kv.value)
+        return index
 
 
 class FaultLog:

@@ -76,7 +76,6 @@ SAMPLE = (
     "single-cut-scheduler-scale-first",
     "single-off-power-first",
     "single-disk-scale-last",
-    "replicated-cut-etcd-power-first",
     "replicated-member-scale-first",
 )
 PAIRS = {

@@ -125,6 +125,7 @@ def test_every_reference_solution_can_be_written_out(lab):
 
 
 @pytest.mark.slow
+@pytest.mark.sweep
 def test_problems_with_saving_and_loading_are_explained(tmp_path):
     program = mutate(
         "store",

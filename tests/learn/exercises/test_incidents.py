@@ -31,7 +31,7 @@ def test_ten_incidents_have_hints_repairs_and_cheats():
         assert len(INCIDENTS[number].hints) == 3
 
 
-@pytest.mark.parametrize("number", INCIDENTS)
+@pytest.mark.parametrize("number", mark_others(INCIDENTS, "sweep", keep=5))
 def test_incident_starts_broken_and_varies_by_seed(number):
     texts = set()
     for seed in (*SEEDS, 77):

@@ -112,6 +112,7 @@ def lowest(tmp_path_factory):
     return environment
 
 
+@pytest.mark.sweep
 def test_the_notebook_behind_the_colab_link_runs_as_it_is(colab, wheel, tmp_path):
     colab.run_notebook(nbformat.read(ROOT / "colab/start.ipynb", 4), wheel, tmp_path)
 

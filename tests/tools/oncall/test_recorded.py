@@ -39,6 +39,7 @@ def test_recorded_pods_are_unchanged_after_a_minute(real: Cluster) -> None:
     assert pods_of(later) == pods_of(Cluster.from_dump(DATA))
 
 
+@pytest.mark.sweep
 def test_drain_of_twelve_nodes_matches_the_recording(real: Cluster) -> None:
     found = changes.simulate_change(
         real, "drain", [f"highmem-{number}" for number in range(151, 163)]
@@ -50,6 +51,7 @@ def test_drain_of_twelve_nodes_matches_the_recording(real: Cluster) -> None:
     assert not found.unreplaced
 
 
+@pytest.mark.sweep
 def test_pods_of_a_lost_node_are_replaced_except_daemons(real: Cluster) -> None:
     counts = Counter(pod["spec"].get("nodeName") for pod in pods_of(real).values())
     node = min(name for name, count in counts.items() if name and count == 16)

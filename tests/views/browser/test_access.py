@@ -84,6 +84,7 @@ def test_axe_finds_nothing(notebook: Notebook) -> None:
     assert wrong == {}
 
 
+@pytest.mark.sweep
 def test_axe_finds_nothing_in_a_question(notebook: Notebook) -> None:
     notebook.page.evaluate(axe())
     notebook.cell('from kubelab.learn import predict\npredict("07.a")')

@@ -22,7 +22,7 @@ from tests.views.laws.test_player import VIEWS, Buttons
 pytestmark = pytest.mark.slow
 
 QUICK = ["zone", "no ingress of api", "image of web", "no claim of api", "no egress", "no etcd"]
-CASES = mark_others(BREAKAGES, "sweep", keep=QUICK)
+CASES = mark_others(BREAKAGES, "sweep", keep=QUICK[:3])
 PLACES = [(name, None) for name in VIEWS] + [(name, tab) for name, (tab, _) in VIEWS.items() if tab]
 # Words that name the cause of each breakage, whichever component tells it.
 CAUSES = {
@@ -116,9 +116,7 @@ def test_every_view_opens_on_what_has_broken(breakage):
         check_last_picture(breakage, open_view(finish(breakage).fork(), *place), place)
 
 
-@pytest.mark.parametrize(
-    "breakage", mark_others(BREAKAGES, "sweep", keep=[*QUICK[1:3], "image of api"])
-)
+@pytest.mark.parametrize("breakage", mark_others(BREAKAGES, "sweep", keep=["image of api"]))
 def test_the_last_step_and_end_say_the_same_about_what_has_broken(breakage):
     for place in PLACES:
         view = open_view(finish(breakage).fork(), *place)
@@ -133,7 +131,7 @@ def test_the_last_step_and_end_say_the_same_about_what_has_broken(breakage):
         assert page.sentence == stepped, place
 
 
-@pytest.mark.parametrize("breakage", mark_others(BREAKAGES, "sweep", keep=QUICK[:2]))
+@pytest.mark.parametrize("breakage", mark_others(BREAKAGES, "sweep", keep=QUICK[1:2]))
 def test_end_leads_every_view_from_the_command_to_what_has_broken(breakage):
     started = break_cluster(breakage)
     # The API server's view follows one request, so its End does not run the story.

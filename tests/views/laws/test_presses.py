@@ -23,7 +23,7 @@ def check(presses, least):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("host", HOSTS)
+@pytest.mark.parametrize("host", mark_others(HOSTS, "sweep", keep=["alone", "tab", "task"]))
 def test_a_share_of_the_presses_works(host, tmp_path):
     walk = Walk(host, tmp_path, SHARE)
     names = (walk.views * 2)[walk.turn * VIEWS_PER_HOST :][:VIEWS_PER_HOST]
@@ -31,6 +31,7 @@ def test_a_share_of_the_presses_works(host, tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.sweep
 def test_the_links_of_the_dns_picture_work_in_the_workbench(tmp_path):
     presses = Walk("experiment", tmp_path).run(["dns"], ["broken"])
     check(presses, 30)

@@ -69,7 +69,7 @@ def boot():
     return cluster
 
 
-@pytest.mark.parametrize("seed", mark_others(range(len(COREFILE_EDITS)), "sweep", keep=2))
+@pytest.mark.parametrize("seed", mark_others(range(len(COREFILE_EDITS)), "sweep", keep=1))
 def test_a_corefile(seed):
     cluster, chance = build_cluster(), Random(seed)
     original = get_corefile(cluster)

@@ -64,7 +64,7 @@ def check_map(cluster):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", mark_others(range(16), "sweep", keep=2))
+@pytest.mark.parametrize("seed", mark_others(range(16), "sweep", keep=1))
 def test_the_maps_pods_agree_with_crictl_or_are_marked(seed):
     chance, is_bumped = Random(seed), bool(seed % 2)
     cluster = prepare(chance.sample(CHANGES, chance.randint(1, 3)))

@@ -45,7 +45,9 @@ SILENT = (
 def format_value(value: object) -> str:
     """Write a value on one line, or return "" if it is hidden or too long."""
     text = _format_yaml(value)
-    return "" if HIDDEN in text or "\n" in text or len(text) > MAX_VALUE_LENGTH else text
+    # A headline would show backticks as a code span, and so as another shell command.
+    is_left_out = any(mark in text for mark in (HIDDEN, "\n", "`"))
+    return "" if is_left_out or len(text) > MAX_VALUE_LENGTH else text
 
 
 def _format_yaml(value: object) -> str:

@@ -140,6 +140,7 @@ def test_no_password_is_shown(build):
     "value",
     [
         *("mysql -uroot -phunter2 db", ["mysql", "-phunter2"], ["-uroot", "-phunter2"]),
+        *(["-uroot", "-phunter"], ["-h", "db", "-a", "hunter2"]),
         *("redis-cli -h db -a hunter2 ping", ["redis-cli", "-a", "hunter2"], "masterauth hunter2"),
         *("curl -s -u admin:hunter2 http://web", ["curl", "-u", "admin:hunter2"]),
         *("postgres://a:hunter/2@db/x", "postgres://a:hunter:2@db", "postgres://a:p@hunter2@db"),
@@ -172,6 +173,12 @@ def test_a_password_is_masked_in_its_usual_places(value):
 )
 def test_what_only_resembles_a_password_is_shown(value):
     assert mask_passwords(value) == value
+
+
+def test_a_sentence_quotes_no_value_that_a_headline_would_show_differently():
+    before, after = (build_web(env=[{"name": "A", "value": one}]) for one in ("x", "echo `date`"))
+    text = describe_edits(apply_both(fork_settled(nodes=1), before, after))
+    assert "variable A" in text and "date" not in text
 
 
 def test_a_new_block_does_not_show_the_value_of_a_secret():

@@ -1,12 +1,13 @@
 // The headline above the picture: what happened, and why.
 
 import { button, keepNamesWhole, make } from "./dom.js";
-import { renderInlineCode } from "./markup.js";
 import { markTerms } from "./terms.js";
 
 const CODE_SPAN = /`([^`]+)`/;
 const markPart = (text, at) =>
   at % 2 ? make("code", { text }) : markTerms(text).flatMap(keepNamesWhole);
+const markCode = (text) =>
+  text.split(CODE_SPAN).map((part, at) => (at % 2 ? make("code", { text: part }) : part));
 const markWords = (text) => text.split(CODE_SPAN).flatMap(markPart);
 
 function colorSpans(spans) {
@@ -22,7 +23,7 @@ function buildDetails(text) {
   const list = make(
     "ul",
     { class: "kl-ending-details", hidden: "" },
-    ...text.split("\n").map((line) => make("li", {}, ...renderInlineCode(line))),
+    ...text.split("\n").map((line) => make("li", {}, ...markCode(line))),
   );
   const show = (isOpen) => {
     list.hidden = !isOpen;

@@ -53,7 +53,11 @@ class Offer(NamedTuple):
 def _compare(present: str, earlier: str) -> tuple[list[int], bool, str]:
     """Return the indexes of an earlier text's own lines, whether it has any, and one to quote."""
     new, old = (text[:MAX_PREVIEW_LENGTH].split("\n") for text in (present, earlier))
-    edits = [one for one in SequenceMatcher(None, new, old).get_opcodes() if one[0] != "equal"]
+    blocks = SequenceMatcher(None, new, old).get_opcodes()
+    if max(len(present), len(earlier)) > MAX_PREVIEW_LENGTH:
+        # An earlier edit makes the two texts end at different places, which is no difference.
+        blocks = blocks[:-1]
+    edits = [one for one in blocks if one[0] != "equal"]
     changed = [index for *_, start, end in edits for index in range(start, end)]
     added = [old[index].strip() for index in changed if old[index].strip()]
     missing = [line.strip() for _, start, end, *_ in edits for line in new[start:end]]

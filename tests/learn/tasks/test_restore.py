@@ -4,6 +4,7 @@ import json
 import re
 import shutil
 from pathlib import Path
+from types import SimpleNamespace
 from unittest.mock import MagicMock
 
 import pytest
@@ -14,6 +15,7 @@ from kubelab.learn.packs import course
 from kubelab.learn.packs.results import ancestry, progress
 from kubelab.learn.saved_work import binder
 from kubelab.learn.tasks import attempts
+from kubelab.learn.tasks.versions import Offer
 from kubelab.learn.workspace import student
 from tests.learn.tasks.test_session import (
     APPLY,
@@ -418,3 +420,10 @@ def test_my_files_tells_versions_apart_by_what_differs_from_the_present_file(go)
     other, shorter = task.session.describe_files()["versions"][:2]
     assert (other["label"], other["changed"]) == (f"{NAME}, with “b: 3”", [1])
     assert (shorter["label"], shorter["changed"]) == (f"{NAME}, without “c: 4”", [])
+
+
+def test_a_long_version_is_described_by_its_real_difference():
+    earlier = "".join(f"line{number}: x\n" for number in range(600))
+    labels = SimpleNamespace(fill=lambda key, name, line: f"{key} {line}")
+    shown = Offer("key", NAME, earlier, NAME).to_json({NAME: f"first: 1\n{earlier}"}, labels)
+    assert (shown["label"], shown["changed"]) == ("version_without first: 1", [])

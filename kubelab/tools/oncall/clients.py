@@ -46,8 +46,8 @@ def replay_requests(
         return (), ()
     calls = list_recent_calls(case.cluster, pod)
     if not is_active(pod):
-        calls = [one for one in calls if not describe_hidden_failure(case.problems, pod, one)]
-        failure = recall_failure(case.cluster, calls)
+        if failure := recall_failure(case.cluster, calls):
+            failure = describe_hidden_failure(case.problems, pod, calls[0]) or failure
         return (f"when it ran: {failure}",) if failure else (), ()
     client = get_client(pod)
     probes = build_probes(pod, calls)

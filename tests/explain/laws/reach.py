@@ -103,8 +103,11 @@ def build_own_cluster():
 
 
 @cache
-def tell_alone(action):
-    return tell(build_own_cluster(), action)
+def tell_alone(action, hides_causes=False):
+    """Tell an action without neighbors. A task's ending does not name what a command changed."""
+    cluster = build_own_cluster().fork()
+    cluster.history.hides_causes = hides_causes
+    return tell(cluster, action)
 
 
 def start_beside(id):

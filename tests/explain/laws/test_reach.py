@@ -27,7 +27,8 @@ def test_nothing_unrelated(id):
     if cluster is None and id not in NEIGHBORS:
         pytest.skip("the item needs a special cluster, or sets rules for every app")
     for action in reach.ACTIONS if EVERY else random.Random(id).sample(reach.ACTIONS, 2):
-        assert reach.tell(cluster, action) == reach.tell_alone(action), action
+        alone = reach.tell_alone(action, cluster.history.hides_causes)
+        assert reach.tell(cluster, action) == alone, action
 
 
 def start_before_scale_up():

@@ -44,7 +44,7 @@ FAULTS = {
     "cable": ("partition node-3", "heal", "partition [^.]*node-3"),
     "link": ("partition node-1 from node-2", "heal", "partition [^.]*node-[12]"),
     "split": ("partition apiserver-1 etcd-1", "heal", "partition [^.]*etcd-1"),
-    "dns": (f"{DNS}0", f"{DNS}2", "kube-dns"),
+    "dns": (f"{DNS}0", f"{DNS}2", "(?:coredns is scaled to 0|kube-dns)"),
 }
 UNREACHABLE = (
     r"(cannot|no longer) (reach|resolve)|some of the time|no name can|requests to web fail\b"

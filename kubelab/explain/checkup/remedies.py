@@ -128,7 +128,7 @@ def _try_on(cluster: ClusterLike, mend: Mend, goal: _FindingsGo, max_events: int
         # A Service's old port leaves no finding behind, although a client still uses it.
         return trial._replace(verdict=Verdict.HARMFUL)
     # A request has a finding only while a slip explains it, so it may still fail without one.
-    own = {one for one in before if Subject("Pod", one.client.pod) in goal.about}
+    own = {one for one in before if Subject("Pod", one.client.pod) in goal.affected}
     if trial.verdict is Verdict.NOT_ENOUGH or (own and own <= after):
         return trial._replace(verdict=Verdict.NOT_ENOUGH)
     # Without a finding, only the harm that a change could do has been tested.
@@ -153,6 +153,9 @@ class _FindingsGo:
         self.cluster, self.keys = cluster, {one.key for one in targets}
         self.links = {_identify(one.miss) for one in targets}
         self.about = {subject for one in targets for subject in one.about}
+        # A client's request to the same app may have a finding of its own.
+        beside = (one for one in _list_parts(concerns) if one.key.app in self.about)
+        self.affected = self.about.union(*(one.about for one in beside))
         self.known = {one.key for one in _list_parts(concerns)} - self.keys
         self.gained: set[Key] = set()
 

@@ -22,4 +22,8 @@ def test_a_missing_object_is_no_slip(app, at):
     c = slips.start(app, objects[:at] + objects[at + 1 :])
     slips.find_failure(c, app)
     miss = get_story(c, len(c.trace)).list_chapters(c)[-1].ending.miss
-    assert miss is None or miss.grade is not Grade.LIKELY
+    if objects[at]["kind"] == "PersistentVolume":
+        # Without its volume, the claim looks like one from a cluster that has other classes.
+        assert (miss.noun, miss.found.value) == ("StorageClass", "standard")
+    else:
+        assert miss is None or miss.grade is not Grade.LIKELY

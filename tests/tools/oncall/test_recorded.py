@@ -103,7 +103,8 @@ def test_cheapest_remedy_of_each_pod_works_and_is_minimal(real: Cluster) -> None
         if key.startswith("stuck/") and not pod["spec"].get("nodeName")
     ]
     found = {key: rows[0] for key in waiting if (rows := real.scheduler.remedies(key))}
-    assert set(waiting) - set(found) == {"stuck/24-other-scheduler"}
+    # Removing the request for a device that no node has would not make the pod work.
+    assert set(waiting) - set(found) == {"stuck/20-unknown-resource", "stuck/24-other-scheduler"}
     assert [key for key, remedy in found.items() if not is_placed(remedy, key)] == []
     beyond = {key: larger for key, remedy in found.items() if (larger := more(remedy))}
     assert len(beyond) >= 5

@@ -49,7 +49,7 @@ VALUES = st.recursive(
 )
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 @given(VALUES)
 def test_valid_json_is_parsed_without_warnings(value):
     assert bodies.parse_json(json.dumps(value)) == (value, [])

@@ -101,7 +101,7 @@ def test_a_note_that_was_not_needed_can_still_come_once(run_cell):
     assert not run_cell(LOOK)
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_pending_notes_do_not_keep_all_clusters_of_a_loop(run_cell):
     count, note = run_cell(f"""
 import gc, weakref

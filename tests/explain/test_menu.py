@@ -95,7 +95,7 @@ def read_frames(question, by):
 
 
 @pytest.mark.parametrize("by", mark_others(["message", "chapter"], "sweep", keep=1))
-@pytest.mark.parametrize("question", mark_others(QUESTIONS, "sweep", keep=FRAMED))
+@pytest.mark.parametrize("question", mark_others(QUESTIONS, "sweep", keep=FRAMED[::3]))
 @pytest.mark.slow
 def test_no_logic_reads_a_label_or_a_sentence_in_a_views_frames(question, by, monkeypatch):
     frames = read_frames(question, by)

@@ -34,6 +34,7 @@ def busy() -> Lab:
 
 
 @given(st.integers(0, 60))
+@pytest.mark.sweep
 def test_fork_after_any_event_produces_the_same_trace(steps: int) -> None:
     lab = busy()
     for _ in range(steps):

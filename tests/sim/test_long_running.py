@@ -140,7 +140,7 @@ def test_the_discarded_past_is_reported(c):
     mark_others(
         ["architecture", "cluster", "dashboard", "etcd", "kubelet", "load", "raft", "timeline"],
         "sweep",
-        keep=["dashboard", "etcd"],
+        keep=["dashboard"],
     ),
 )
 def test_a_view_outlives_the_step_that_it_shows(c, name):
@@ -193,12 +193,16 @@ def test_hey_reports_all_of_its_requests_after_trims_and_a_suspend(c, monkeypatc
 
 @pytest.mark.parametrize(
     "options",
-    [
-        {},
-        {"control_plane": "kubeadm"},
-        {"etcd": 3, "apiservers": 2, "controller_managers": 2, "schedulers": 2},
-        {"nodes": 50},
-    ],
+    mark_others(
+        [
+            {},
+            {"control_plane": "kubeadm"},
+            {"etcd": 3, "apiservers": 2, "controller_managers": 2, "schedulers": 2},
+            {"nodes": 50},
+        ],
+        "sweep",
+        keep=2,
+    ),
     ids=str,
 )
 def test_a_suspend_disturbs_nothing(options):

@@ -102,7 +102,7 @@ def list_routes(c, *, afresh):
     return routes
 
 
-@pytest.mark.parametrize("seed", mark_others(range(len(CHANGES)), "sweep", keep=3))
+@pytest.mark.parametrize("seed", mark_others(range(len(CHANGES)), "sweep", keep=1))
 def test_a_kept_route_equals_a_new_one_after_generated_changes(loaded, seed, monkeypatch):
     get_target, reused = Router._get_target, []
 

@@ -11,6 +11,7 @@ from kubelab.learn.diy.solutions import store
 from tests.addons.load import apps
 from tests.stories.fuzz.saving import check_round_trip
 from tests.stories.fuzz.scenarios import boot
+from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
@@ -138,7 +139,12 @@ def test_a_file_always_opens_the_same_way_and_can_be_rewound(c, path):
 
 
 @pytest.mark.parametrize(
-    "name", ["architecture", "cluster", "dashboard", "etcd", "scheduler", "controllers", "timeline"]
+    "name",
+    mark_others(
+        ["architecture", "cluster", "dashboard", "etcd", "scheduler", "controllers", "timeline"],
+        "sweep",
+        keep=3,
+    ),
 )
 def test_views_work_without_the_earlier_history(c, reopen, name):
     c.faults.stop_node("node-3")

@@ -57,6 +57,7 @@ def end(c, line="", view=views.architecture):
     return view(c).end().state()["head"]["sentence"]["text"]
 
 
+@pytest.mark.sweep
 def test_a_cause_outlasts_the_request_that_tests_it():
     c = fork_settled(nodes=2)
     c.kubectl("run client --image=curlimages/curl --command -- sleep infinity")

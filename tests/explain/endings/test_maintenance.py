@@ -101,6 +101,7 @@ def test_a_deadline_is_told_with_its_value(c):
     assert tell(c)[-1].why.endswith("Its activeDeadlineSeconds is 30.")
 
 
+@pytest.mark.sweep
 def test_a_reason_does_not_repeat_the_headline(c):
     add_job(c)
     ending = tell(c, """kubectl patch job render -p '{"spec": {"suspend": true}}'""")[-1]

@@ -8,6 +8,7 @@ from kubelab.explain.story import get_story
 from kubelab.node.runtime.filesystem.refusals import Cause
 from tests.explain.health.failing_pods import image, mount, play, pod, shell, tell, with_files
 from tests.explain.laws.attempts import read_ending
+from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
@@ -134,7 +135,7 @@ def test_every_cause_has_a_sentence():
     assert all(list(row)[-1] == "" for row in TEXTS.values())
 
 
-@pytest.mark.parametrize("name", CASES)
+@pytest.mark.parametrize("name", mark_others(CASES, "sweep", keep=9))
 def test_the_cause_and_its_source_are_named(name):
     words, source, *steps = CASES[name]
     ending, diagnosis = tell(*steps)
@@ -203,16 +204,20 @@ def test_a_slow_or_failed_stop_is_explained(target, words):
 
 @pytest.mark.parametrize(
     "fields",
-    [
-        {"command": ["sh", "-c", "echo error $(P); exit 1"]},
-        {"command": ["$(P)"]},
-        {"command": ["sh", "-c", "exit 1 # hunter-2X"]},
-        {"command": ["sh", "-c", "sleep 99$P"]},
-        {"readinessProbe": {"exec": {"command": ["sh", "-c", "echo no $P; exit 1"]}}},
-        {"livenessProbe": {"exec": {"command": ["sh", "-c", "echo no $P; exit 1"]}}},
-        {"readinessProbe": {"httpGet": {"port": 80, "path": "/health?token=hunter-2X"}}},
-        {"lifecycle": {"postStart": {"exec": {"command": ["sh", "-c", "echo $P; exit 1"]}}}},
-    ],
+    mark_others(
+        [
+            {"command": ["sh", "-c", "echo error $(P); exit 1"]},
+            {"command": ["$(P)"]},
+            {"command": ["sh", "-c", "exit 1 # hunter-2X"]},
+            {"command": ["sh", "-c", "sleep 99$P"]},
+            {"readinessProbe": {"exec": {"command": ["sh", "-c", "echo no $P; exit 1"]}}},
+            {"livenessProbe": {"exec": {"command": ["sh", "-c", "echo no $P; exit 1"]}}},
+            {"readinessProbe": {"httpGet": {"port": 80, "path": "/health?token=hunter-2X"}}},
+            {"lifecycle": {"postStart": {"exec": {"command": ["sh", "-c", "echo $P; exit 1"]}}}},
+        ],
+        "sweep",
+        keep=3,
+    ),
 )
 def test_a_secret_is_masked_even_after_it_is_deleted(fields):
     env = [{"name": "P", "valueFrom": {"secretKeyRef": {"name": "s", "key": "p"}}}]

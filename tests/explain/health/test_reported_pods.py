@@ -3,6 +3,7 @@
 import pytest
 
 from tests.explain.health.failing_pods import image, mount, pod, shell, tell, with_files
+from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
@@ -188,7 +189,7 @@ CASES = {
 }
 
 
-@pytest.mark.parametrize("name", CASES)
+@pytest.mark.parametrize("name", mark_others(CASES, "sweep", keep=7))
 def test_the_ending_and_diagnose_name_the_true_cause(name):
     words, *steps = CASES[name]
     for text in tell(*steps):

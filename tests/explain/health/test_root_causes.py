@@ -5,6 +5,7 @@ import pytest
 from kubelab import Cluster
 from kubelab.explain.health.problems import Problems
 from kubelab.sim.records.reasons import Subject
+from tests.support.tiers import mark_others
 from tests.views.stories import manifest
 
 pytestmark = pytest.mark.slow
@@ -22,7 +23,7 @@ LOOPS = {
 }
 
 
-@pytest.mark.parametrize("name", LOOPS)
+@pytest.mark.parametrize("name", mark_others(LOOPS, "sweep", keep=2))
 def test_a_restart_loop_has_one_root_cause_in_all_its_phases(name):
     c, (reason, container) = Cluster(nodes=1, dns=False), LOOPS[name]
     c.apply(manifest("app", 2, **container))

@@ -30,16 +30,20 @@ def test_a_quick_sample(name):
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "words"),
-    [
-        ("clean:0:app/resources", "no room for the requested"),
-        ("clean:0:app/autoscale", "285 s before it scales"),
-        ("clean:0:node/fill-memory", "before it clears the pressure condition"),
-        ("clean:0:app/pause:app/image:app/replicas", "4 pods instead of 2"),
-        ("crash-loop:0:node/drain", "node-3 is cordoned"),
-        ("crash-loop:1:node/drain", "Pod client is gone"),
-        ("clean:1:controller-manager/isolate:pod/force", "cuts the controller manager off"),
-        ("clean:1:typed/create+typed/expose", "creates 2 new pods of api"),
-    ],
+    mark_others(
+        [
+            ("clean:0:app/resources", "no room for the requested"),
+            ("clean:0:app/autoscale", "285 s before it scales"),
+            ("clean:0:node/fill-memory", "before it clears the pressure condition"),
+            ("clean:0:app/pause:app/image:app/replicas", "4 pods instead of 2"),
+            ("crash-loop:0:node/drain", "node-3 is cordoned"),
+            ("crash-loop:1:node/drain", "Pod client is gone"),
+            ("clean:1:controller-manager/isolate:pod/force", "cuts the controller manager off"),
+            ("clean:1:typed/create+typed/expose", "creates 2 new pods of api"),
+        ],
+        "sweep",
+        keep=3,
+    ),
 )
 def test_a_story_obeys_the_laws_and_tells_a_fact(name, words):
     run = Run(cases.Case.parse(name)).play()

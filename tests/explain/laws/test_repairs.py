@@ -138,7 +138,7 @@ def says(words, text):
     mark_others(
         sorted(SHUFFLED[:100]),
         "sweep",
-        ["manager-power-power-load", "scheduler-manager-manager-idle"],
+        ["manager-power-power-load"],
     ),
 )
 def test_an_ending_says_what_still_fails_after_a_repair(name):

@@ -88,7 +88,7 @@ def list_told_sizes(chapters):
     return sizes
 
 
-@pytest.mark.parametrize("seed", mark_others(range(60), "sweep", keep=2))
+@pytest.mark.parametrize("seed", mark_others(range(60), "sweep", keep=1))
 def test_every_size_that_an_autoscaler_chose_is_told_in_order(seed):
     c, kind = start_story(seed)
     start = len(c.trace)

@@ -153,7 +153,7 @@ def tell(page, line):
     return track["items"][track["at"]][0], text
 
 
-@pytest.mark.parametrize(("kind", "mistake", "seed"), mark_others(CASES, "sweep", keep=3))
+@pytest.mark.parametrize(("kind", "mistake", "seed"), mark_others(CASES, "sweep", keep=1))
 def test_an_ending_names_the_mistake(kind, mistake, seed):
     change, words = MISTAKES[kind][mistake]
     choices = choose(random.Random(f"{mistake}/{seed}")) | change

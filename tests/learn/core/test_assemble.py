@@ -72,6 +72,7 @@ def test_kube_proxy_makes_only_the_cluster_ip_work():
     assert "nginx" not in type_command(page, f"{CURL} web")
 
 
+@pytest.mark.sweep
 def test_coredns_gets_the_address_that_the_client_already_has():
     page = finish("dns", "ClusterIP 10.96.0.10 for Service kube-dns", "coredns is running")
     assert "Welcome to nginx" in follow_suggestion(page)

@@ -75,7 +75,7 @@ def make_mistake(case):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("case", mark_others(LEFTOVERS, "sweep", keep=2))
+@pytest.mark.parametrize("case", mark_others(LEFTOVERS, "sweep", keep=1))
 def test_right_files_are_called_right_and_the_remedy_solves_the_task(case):
     task = make_mistake(case)
     assert not task.check()
@@ -159,7 +159,7 @@ def test_a_hint_repeats_the_checks_only_for_other_work(monkeypatch):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("id", "line", "cause"), HALF_STEPS)
+@pytest.mark.parametrize(("id", "line", "cause"), mark_others(HALF_STEPS, "sweep", keep=3))
 def test_check_says_why_a_step_fell_short(id, line, cause):
     task = learn.challenge(id)
     assert cause not in task.check().plain()

@@ -4,6 +4,7 @@ import pytest
 
 from kubelab import learn
 from kubelab.api import kinds
+from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
@@ -60,7 +61,9 @@ def enter(task, line):
     return task.journal.last_output
 
 
-@pytest.mark.parametrize(("line", "right", "wrong", "message"), ACCEPTED_MISTAKES)
+@pytest.mark.parametrize(
+    ("line", "right", "wrong", "message"), mark_others(ACCEPTED_MISTAKES, "sweep", keep=3)
+)
 def test_check_names_a_mistake_that_kubectl_has_accepted(line, right, wrong, message):
     task = learn.challenge("ops-access/team")
     lines = [one.replace(right, wrong) if one == line else one for one in SOLUTION]

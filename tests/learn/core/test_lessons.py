@@ -97,7 +97,7 @@ def test_no_hint_or_suggestion_quotes_a_command_of_the_solution(lesson):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "lesson", mark_others(LESSONS, "sweep", keep=list_cases(["tour", "app-jobs"]))
+    "lesson", mark_others(LESSONS, "sweep", keep=list_cases(["tour", "app-jobs"])[::3])
 )
 def test_cells_run_in_any_order_and_twice_and_each_experiment_asks_its_question(lesson, tmp_path):
     shutil.copytree(get_folder(lesson) / "manifests", tmp_path / "manifests")

@@ -80,7 +80,7 @@ def test_a_solution_is_marked_correctly(id, label, lines, feedback):
         assert_one_visible_failure(task.sitting.stage.runner, task.sitting.stage.run_checks())
 
 
-@pytest.mark.parametrize("id", mark_others(FILES["edges"], "sweep", keep=2))
+@pytest.mark.parametrize("id", mark_others(FILES["edges"], "sweep", keep=1))
 def test_an_untouched_task_gives_the_same_sentences_everywhere_and_commands_that_run(id):
     task = learn.challenge(id)
     text = task.check().plain()

@@ -76,7 +76,7 @@ def follow_text(page, text):
         assert any(one.startswith(label) for one in reader.pressed), label
 
 
-@pytest.mark.parametrize("name", mark_others(EXPERIMENTS, "sweep", keep=QUICK))
+@pytest.mark.parametrize("name", mark_others(EXPERIMENTS, "sweep", keep=QUICK[::3]))
 def test_whatever_the_text_names_is_there(name):
     before, after = read_text_around(name)
     follow_text(follow_advice(name), after)
@@ -95,6 +95,7 @@ def test_the_lessons_rewrite_rule_fires(start):
     assert "rewrite" in page.live.view.picture().svg()
 
 
+@pytest.mark.sweep
 def test_advice_goes_step_by_step_and_comes_back_with_undo():
     page = finish("kube-proxy/stopped")
     verdict = page.head["experiment"]

@@ -147,21 +147,25 @@ RETRY = "return self.delete(store, key, grace_seconds, deadline)"
 
 @pytest.mark.parametrize(
     ("edit", "words"),
-    [
-        ((REMOVE, "revision = store.delete(key)"), "the finalizer"),
-        ((REMOVE, "store.delete(key, revision)"), "must try again"),
-        ((MARK, "store.put(key, obj)"), "overwrote a change"),
-        ((RETRY, "return 409, None"), "must try again"),
-        ((RETRY, "return 404, None"), "must try again"),
-        (
+    mark_others(
+        [
+            ((REMOVE, "revision = store.delete(key)"), "the finalizer"),
+            ((REMOVE, "store.delete(key, revision)"), "must try again"),
+            ((MARK, "store.put(key, obj)"), "overwrote a change"),
+            ((RETRY, "return 409, None"), "must try again"),
+            ((RETRY, "return 404, None"), "must try again"),
             (
-                'store.put(key, obj, record["revision"])',
-                'store.put(key, obj, None if metadata.get("deletionGracePeriodSeconds") == 0 '
-                'else record["revision"])',
+                (
+                    'store.put(key, obj, record["revision"])',
+                    'store.put(key, obj, None if metadata.get("deletionGracePeriodSeconds") == 0 '
+                    'else record["revision"])',
+                ),
+                "instead of getting 409",
             ),
-            "instead of getting 409",
-        ),
-    ],
+        ],
+        "sweep",
+        keep=2,
+    ),
 )
 def test_a_race_in_a_deletion_is_caught(edit, words):
     assert_caught(define(READS_FIRST.replace(*edit)), words)
@@ -204,6 +208,7 @@ def test_the_student_decides_about_a_stale_update(edits, status, kept):
     assert c.get("configmap/settings")["data"]["n"] == kept
 
 
+@pytest.mark.sweep
 def test_the_rest_of_the_api_still_works():
     c = create_cluster(SOLUTION, apiservers=2)
     for command in (

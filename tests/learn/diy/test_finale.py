@@ -8,7 +8,7 @@ from tests.learn.diy.sweep import define, list_seeds, mutate
 SOLUTIONS = [lab.solution for lab in diy.LABS]
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_all_reference_solutions_together():
     assert len(SOLUTIONS) == 10
     for seed in list_seeds(10):
@@ -38,7 +38,7 @@ def test_the_reference_solutions_stay_small():
     assert sum(len(lab.solution_source.splitlines()) for lab in diy.LABS) < 1000
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_a_cluster_of_student_components_forks_and_rewinds():
     c = Cluster(nodes=2, etcd=3)
     for lab in diy.LABS:

@@ -86,15 +86,19 @@ def test_the_tester_reports_a_mistake_with_its_source(capsys):
 
 @pytest.mark.parametrize(
     ("source", "words"),
-    [
-        (
-            "def __init__(self):\n        self.it = iter(x for x in [])",
-            "line 3, in __init__: self.it",
-        ),
-        ("def __init__(self, size):\n        pass", "line 2, in __init__: TypeError"),
-        ("def on_change(self, old):\n        pass", "line 2, in on_change: TypeError"),
-        ("def wait(self):\n        import time", "line 3, in wait: the time module"),
-    ],
+    mark_others(
+        [
+            (
+                "def __init__(self):\n        self.it = iter(x for x in [])",
+                "line 3, in __init__: self.it",
+            ),
+            ("def __init__(self, size):\n        pass", "line 2, in __init__: TypeError"),
+            ("def on_change(self, old):\n        pass", "line 2, in on_change: TypeError"),
+            ("def wait(self):\n        import time", "line 3, in wait: the time module"),
+        ],
+        "sweep",
+        keep=2,
+    ),
 )
 def test_mistakes_outside_the_main_method(source, words):
     method = "    def schedule(self, pod, nodes):\n        return None\n"
@@ -164,7 +168,7 @@ ENUM_WORDS = {
 }
 
 
-@pytest.mark.parametrize("lab", mark_others(ENUM_WORDS, "sweep", keep=2))
+@pytest.mark.parametrize("lab", mark_others(ENUM_WORDS, "sweep", keep=1))
 def test_a_solution_can_use_string_enums(lab):
     words = ENUM_WORDS[lab].split()
     source = re.sub(f'"({"|".join(words)})"', r"Word.\1", diy.get_lab(lab).solution_source)

@@ -70,6 +70,7 @@ def test_a_replay_and_a_fork_repeat_the_trace(deployed):
     assert list(twin.trace) == list(c.trace)
 
 
+@pytest.mark.sweep
 def test_the_app_survives_the_loss_of_a_node(deployed):
     c = deployed.fork()
     c.kubectl("cordon node-1 node-3")

@@ -422,7 +422,7 @@ MISTAKES = {
 
 @pytest.mark.parametrize(
     ("lab", "name"),
-    mark_others([(lab, name) for lab in MISTAKES for name in MISTAKES[lab]], "sweep", keep=5),
+    mark_others([(lab, name) for lab in MISTAKES for name in MISTAKES[lab]], "sweep", keep=2),
 )
 def test_the_hint_states_the_broken_rule(lab, name):
     stage, rule, *edits = MISTAKES[lab][name]

@@ -8,11 +8,12 @@ import pytest
 from kubelab import Cluster, diy
 from kubelab.learn.diy.search import Step, Trial, Violation, play_story, shrink_failure
 from tests.learn.diy.sweep import define, mutate
+from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
 
-@pytest.mark.parametrize("lab", diy.LABS, ids=lambda lab: lab.name)
+@pytest.mark.parametrize("lab", mark_others(diy.LABS, "sweep", keep=4), ids=lambda lab: lab.name)
 def test_a_starter_runs_but_fails(lab):
     result = diy.test(lab.starter)
     assert not result.passed and not result

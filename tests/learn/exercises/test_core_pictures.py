@@ -15,6 +15,7 @@ from kubelab.views.core.controls import dispatch
 from kubelab.views.load_view.summary import list_held_stretches
 from tests.learn.student_shell import open_shell
 from tests.support.make_outputs import FOLDER, find_notebook
+from tests.support.tiers import mark_others
 
 pytestmark = [pytest.mark.slow, pytest.mark.native]
 
@@ -88,20 +89,24 @@ def read_bars(figure):
 
 @pytest.mark.parametrize(
     ("lesson", "quotation", "chapters", "words"),
-    [
-        ("00", "until it says **Done**", ["Scheduled", "Ready", "Done"], ["wants 3, has 3"]),
-        ("07", "what the filters make of", ["Filter", "No node"], ["Insufficient cpu"]),
-        ("07", "which nodes pass the filters", ["Filter"], ["gpu"]),
-        (
-            "10",
-            "the pod is **Ready**",
-            ["Image pull", "Ready"],
-            ["sandbox · 10.244", "container main running", "PID 1 http"],
-        ),
-        ("16", DONE, ["ReplicaSet created", "Done"], ["4 of 4", "0 of 0"]),
-        (PROJECTED, DONE, ["Ready", "Done"], ["wants 1, has 1"]),
-        (PROJECTED, "follow the scheduler's decision", ["No node"], ["Insufficient cpu"]),
-    ],
+    mark_others(
+        [
+            ("00", "until it says **Done**", ["Scheduled", "Ready", "Done"], ["wants 3, has 3"]),
+            ("07", "what the filters make of", ["Filter", "No node"], ["Insufficient cpu"]),
+            ("07", "which nodes pass the filters", ["Filter"], ["gpu"]),
+            (
+                "10",
+                "the pod is **Ready**",
+                ["Image pull", "Ready"],
+                ["sandbox · 10.244", "container main running", "PID 1 http"],
+            ),
+            ("16", DONE, ["ReplicaSet created", "Done"], ["4 of 4", "0 of 0"]),
+            (PROJECTED, DONE, ["Ready", "Done"], ["wants 1, has 1"]),
+            (PROJECTED, "follow the scheduler's decision", ["No node"], ["Insufficient cpu"]),
+        ],
+        "sweep",
+        keep=3,
+    ),
 )
 def test_stepping_leads_where_the_text_says(reach, lesson, quotation, chapters, words):
     view = reach(lesson, quotation)

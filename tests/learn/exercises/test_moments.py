@@ -66,7 +66,7 @@ def test_wrong_options_name_their_misconceptions(moment):
     assert named or any(option.feedback for option in moment.options)
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_checking_a_guess_does_not_change_the_cluster():
     for moment in MOMENTS[:6]:
         c = moment.stage(0)

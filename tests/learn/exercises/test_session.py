@@ -242,7 +242,7 @@ def test_required_raises_an_assertion_for_graders():
         check("01.1", questions.build_cluster(0)).required()
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_inventory_reports_the_gain_between_its_two_forms():
     right = [concepts.find_correct_key(one.moment) for one in concepts.load_questions()]
     letters = {

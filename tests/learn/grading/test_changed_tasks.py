@@ -13,6 +13,7 @@ from tests.learn.grading.hand_ins import TASK as SETTING
 from tests.learn.grading.hand_ins import grade, make_notebook, write_files
 from tests.learn.tasks.classroom import open_buttons
 from tests.support.page import Page
+from tests.support.tiers import mark_others
 
 pytestmark = [pytest.mark.native, pytest.mark.slow, pytest.mark.usefixtures("in_process")]
 
@@ -79,19 +80,27 @@ def grade_with(changes, id, files):
 
 @pytest.mark.parametrize(
     ("changes", "points", "reason"),
-    [
-        ({"week/color.yaml": TASK + ADDED}, "0", ADDED_CHECK),
-        (
-            {"week/color.yaml": "# v2\n" + TASK.replace("is blue", "is right") + ADDED},
-            "0",
-            ADDED_CHECK,
-        ),
-        ({"week/color.yaml": TASK + ADDED.replace("backup", "fonts")}, "1", ""),
-        ({"week/color.yaml": TASK.replace("says: blue", "says: navy") + ADDED}, "", REPLAY_FAILS),
-        ({"week/color.yaml": TASK + ADDED, "week/fonts.conf": "sans\n"}, "", CHANGED_SETUP),
-        ({"week/color.yaml": TASK.replace("nodes: 1", "nodes: 2") + ADDED}, "", CHANGED_SETUP),
-        ({"week/color.yaml": TASK.replace("nodes: 1", "nodes: 2")}, "1", ""),
-    ],
+    mark_others(
+        [
+            ({"week/color.yaml": TASK + ADDED}, "0", ADDED_CHECK),
+            (
+                {"week/color.yaml": "# v2\n" + TASK.replace("is blue", "is right") + ADDED},
+                "0",
+                ADDED_CHECK,
+            ),
+            ({"week/color.yaml": TASK + ADDED.replace("backup", "fonts")}, "1", ""),
+            (
+                {"week/color.yaml": TASK.replace("says: blue", "says: navy") + ADDED},
+                "",
+                REPLAY_FAILS,
+            ),
+            ({"week/color.yaml": TASK + ADDED, "week/fonts.conf": "sans\n"}, "", CHANGED_SETUP),
+            ({"week/color.yaml": TASK.replace("nodes: 1", "nodes: 2") + ADDED}, "", CHANGED_SETUP),
+            ({"week/color.yaml": TASK.replace("nodes: 1", "nodes: 2")}, "1", ""),
+        ],
+        "sweep",
+        keep=3,
+    ),
     ids=["added", "reworded", "met", "altered", "file", "setup", "harmless"],
 )
 def test_a_pass_is_a_zero_only_if_the_teacher_has_merely_added_checks(changes, points, reason):
@@ -271,14 +280,18 @@ def test_a_pass_of_a_task_that_was_copied_and_revised_goes_to_review(capsys, id,
 
 @pytest.mark.parametrize(
     ("old", "new", "points"),
-    [
-        ([SOLVE], [], ""),
-        ([SOLVE, "check"], ["kubectl get pods", "check"], ""),
-        ([SOLVE.replace("blue", "pink"), "check"], [], "0"),
-        (["solution", "solution", SOLVE, "check"], [], "0"),
-        ([SOLVE, "check"], [SOLVE.replace("blue", "pink")], "0"),
-        ([SOLVE, "check"], [SOLVE], "1"),
-    ],
+    mark_others(
+        [
+            ([SOLVE], [], ""),
+            ([SOLVE, "check"], ["kubectl get pods", "check"], ""),
+            ([SOLVE.replace("blue", "pink"), "check"], [], "0"),
+            (["solution", "solution", SOLVE, "check"], [], "0"),
+            ([SOLVE, "check"], [SOLVE.replace("blue", "pink")], "0"),
+            ([SOLVE, "check"], [SOLVE], "1"),
+        ],
+        "sweep",
+        keep=2,
+    ),
     ids=["unchecked", "looked", "wrong", "aided", "wrong on the copy", "right on the copy"],
 )
 def test_only_a_pass_of_the_original_without_work_on_the_copy_needs_review(old, new, points):

@@ -14,6 +14,7 @@ from kubelab import diy
 from kubelab.cli.main import main
 from tests.learn.grading.hand_ins import grade, make_link, make_notebook, write_files
 from tests.support.tidy import ROOT
+from tests.support.tiers import mark_others
 
 pytestmark = [pytest.mark.slow, pytest.mark.native, pytest.mark.xdist_group("grading")]
 
@@ -112,7 +113,7 @@ def graded(tmp_path_factory):
     return folder / "out", grade(folder, "07", files)
 
 
-@pytest.mark.parametrize("file", CLASS)
+@pytest.mark.parametrize("file", mark_others(CLASS, "sweep", keep=10))
 def test_each_hand_in_gets_the_right_marks(graded, file):
     _, marks, comment = CLASS[file]
     name = re.split(r"[./]", file)[0]

@@ -89,7 +89,7 @@ def test_a_hand_in_is_graded_and_restored_as_from_a_notebook(open_tab, enter, tm
     assert state["solved"] and state["texts"]["notes.txt"] == "mine\n"
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_each_of_a_lessons_three_tasks_earns_its_own_point(open_tab, tmp_path):
     names = packs.list_ids(read_lesson_file(CORE_FOLDER / "ops-troubleshooting"))[1]
     for name in names:

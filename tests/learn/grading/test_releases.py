@@ -16,6 +16,7 @@ from kubelab.learn.playground.session import Playground
 from tests.learn.grading.hand_ins import encode_link, grade, make_notebook, read_grades
 from tests.learn.tasks.test_session import enter
 from tests.support.page import Page
+from tests.support.tiers import mark_others
 
 pytestmark = [pytest.mark.native, pytest.mark.slow, pytest.mark.usefixtures("in_process")]
 
@@ -123,7 +124,7 @@ STORIES = [
 ]
 
 
-@pytest.mark.parametrize(("before", "after", "points"), STORIES)
+@pytest.mark.parametrize(("before", "after", "points"), mark_others(STORIES, "sweep", keep=5))
 def test_an_attempt_keeps_its_releases_until_start_over(before, after, points):
     work(*before, release=f"{kubelab.__version__}.1")
     work(*after)

@@ -159,7 +159,7 @@ def test_a_link_earns_the_mark_for_a_command_and_for_a_control(tmp_path):
     assert get_points(tmp_path, "week/three", files) == {"control": "1", "terminal": "1"}
 
 
-@pytest.mark.parametrize("name", KINDS)
+@pytest.mark.parametrize("name", mark_others(KINDS, "sweep", keep=2))
 def test_a_failed_check_is_a_plain_zero(tmp_path, name):
     kind = KINDS[name]
     with open_notebook(tmp_path / "student") as student:
@@ -247,7 +247,7 @@ def test_a_task_reopens_with_the_work_of_its_terminal_and_its_views(tmp_path):
     assert get_points(tmp_path, "week/three", {"ada.json": saved}) == {"ada": "1"}
 
 
-@pytest.mark.parametrize("name", KINDS)
+@pytest.mark.parametrize("name", mark_others(KINDS, "sweep", keep=2))
 def test_a_tick_whose_cell_was_deleted_is_flagged(tmp_path, name):
     kind = KINDS[name]
     with open_notebook(tmp_path / "student") as student:

@@ -15,7 +15,7 @@ from kubelab.learn.packs import packs
 from kubelab.learn.packs.items import QUESTION
 from kubelab.learn.packs.playing import helm
 from kubelab.learn.tasks.selftest import check_item
-from tests.support.tiers import mark_promises
+from tests.support.tiers import mark_others, mark_promises
 
 pytestmark = pytest.mark.slow
 
@@ -150,7 +150,7 @@ SLIPS = [
 ]
 
 
-@pytest.mark.parametrize(("item", "right", "wrong", "said"), SLIPS)
+@pytest.mark.parametrize(("item", "right", "wrong", "said"), mark_others(SLIPS, "sweep", keep=4))
 def test_authoring_mistake_is_reported_with_its_location(tmp_path, item, right, wrong, said):
     pack, name = packs.resolve_location(item)
     copy = tmp_path / "week3"

@@ -15,6 +15,7 @@ from kubelab.learn.packs.playing.stage import Stage
 from kubelab.learn.packs.selection import select_items
 from kubelab.learn.packs.session import PracticeSession
 from kubelab.learn.tasks.journal import TaskJournal
+from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
@@ -124,32 +125,44 @@ def test_naming_the_cause_earns_the_last_twenty_points(week3):
 
 @pytest.mark.parametrize(
     ("item", "right", "wrong"),
-    [
-        (
-            "cka/all-pending",
-            [
-                "kube-scheduler",
-                "pod/kube-scheduler-control-plane",
-                "/etc/kubernetes/manifests/kube-scheduler.yaml",
-            ],
-            "deployment/$app",
-        ),
-        ("cka/node-not-ready", ["kubelet", "kubelet/$node"], "node/$node"),
-        ("cka/one-node-hangs", ["node/$node"], "deployment/$app"),
-        ("cka/release-stuck", ["quota/budget", "resourcequota/$team/budget"], "deployment/$app"),
-        ("cka/dead-node", ["node-3", "node/node-3", "no/node-3", "Node node-3"], "coredns"),
-        ("cka/dead-node", ["nodes/node-3"], "kubelet/node-3"),
-        ("cka/one-node-hangs", ["$node"], "kubelet"),
-        ("cka/disk-pressure", ["$node", "node/$node"], "containerd"),
-        ("cka/all-pending", ["scheduler", "pod/kube-system/kube-scheduler-control-plane"], "etcd"),
-        ("cka/api-server-down", ["apiserver", "kube-apiserver.yaml"], "etcd"),
-        ("cka/etcd-quorum", ["etcd", "$first", "$second"], "apiserver"),
-        ("cka/renew-certificates", ["kube-apiserver", "scheduler", "certificates"], "kubelet"),
-        ("cka/top-fails", ["metrics-server", "deploy/metrics-server"], "faults"),
-        ("cka/dns-down", ["coredns", "deploy/coredns -n kube-system"], "service/kube-dns"),
-        ("cka/refused", ["svc/$app", "service $app"], "$app"),
-        ("cka/broken-shop", ["service/front", "deploy/stock", "cm/billing"], "deploy/front"),
-    ],
+    mark_others(
+        [
+            (
+                "cka/all-pending",
+                [
+                    "kube-scheduler",
+                    "pod/kube-scheduler-control-plane",
+                    "/etc/kubernetes/manifests/kube-scheduler.yaml",
+                ],
+                "deployment/$app",
+            ),
+            ("cka/node-not-ready", ["kubelet", "kubelet/$node"], "node/$node"),
+            ("cka/one-node-hangs", ["node/$node"], "deployment/$app"),
+            (
+                "cka/release-stuck",
+                ["quota/budget", "resourcequota/$team/budget"],
+                "deployment/$app",
+            ),
+            ("cka/dead-node", ["node-3", "node/node-3", "no/node-3", "Node node-3"], "coredns"),
+            ("cka/dead-node", ["nodes/node-3"], "kubelet/node-3"),
+            ("cka/one-node-hangs", ["$node"], "kubelet"),
+            ("cka/disk-pressure", ["$node", "node/$node"], "containerd"),
+            (
+                "cka/all-pending",
+                ["scheduler", "pod/kube-system/kube-scheduler-control-plane"],
+                "etcd",
+            ),
+            ("cka/api-server-down", ["apiserver", "kube-apiserver.yaml"], "etcd"),
+            ("cka/etcd-quorum", ["etcd", "$first", "$second"], "apiserver"),
+            ("cka/renew-certificates", ["kube-apiserver", "scheduler", "certificates"], "kubelet"),
+            ("cka/top-fails", ["metrics-server", "deploy/metrics-server"], "faults"),
+            ("cka/dns-down", ["coredns", "deploy/coredns -n kube-system"], "service/kube-dns"),
+            ("cka/refused", ["svc/$app", "service $app"], "$app"),
+            ("cka/broken-shop", ["service/front", "deploy/stock", "cm/billing"], "deploy/front"),
+        ],
+        "sweep",
+        keep=6,
+    ),
 )
 def test_root_cause_can_be_named_in_several_ways(item, right, wrong):
     stage = Stage(packs.load_item(*packs.resolve_location(item)))

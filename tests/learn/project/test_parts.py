@@ -19,6 +19,7 @@ from kubelab.learn.tasks.journal import TaskJournal
 from tests.learn.core.playing import press_end
 from tests.learn.project.student import list_buttons, open_with_working_copy, press, solve, write
 from tests.support.page import Page
+from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
@@ -55,7 +56,10 @@ def test_own_files_survive_restarts_and_each_part_replays_alone(restart_kernel):
 
 
 @pytest.mark.parametrize(
-    "change", ["nothing", "release", "task", "setup", "base", "file", "commands"]
+    "change",
+    mark_others(
+        ["nothing", "release", "task", "setup", "base", "file", "commands"], "sweep", keep=3
+    ),
 )
 def test_a_solved_part_is_checked_again_only_after_a_change(change, restart_kernel, monkeypatch):
     shutil.copytree(course.CORE_FOLDER / "project", "mine", ignore=lambda *_: ["lesson.yaml"])

@@ -10,6 +10,7 @@ import pytest
 from kubelab.learn import challenge
 from kubelab.views.core.controls import dispatch
 from tests.support.make_outputs import find_notebook
+from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
@@ -109,7 +110,7 @@ def perform(task, clicks):
             view.select(click[0], next(name for name in names if name.startswith(click[1])))
 
 
-@pytest.mark.parametrize("number", CLICKS)
+@pytest.mark.parametrize("number", mark_others(CLICKS, "sweep", keep=4))
 def test_a_challenge_is_solved_by_clicking(number):
     task = open_challenge(number)
     perform(task, CLICKS[number])

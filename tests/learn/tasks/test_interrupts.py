@@ -134,7 +134,7 @@ def check_agreement(task, open_task):
 
 
 @pytest.mark.parametrize("open_task", [learn.practice, learn.challenge])
-@pytest.mark.parametrize("seed", mark_others(range(40), "sweep", keep=5))
+@pytest.mark.parametrize("seed", mark_others(range(40), "sweep", keep=2))
 def test_a_task_reopens_as_it_was_left(seed, open_task):
     chance, task = random.Random(seed), open_task(ID)
     type_line(task, SCALE.format(4))

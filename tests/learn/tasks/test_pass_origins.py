@@ -17,6 +17,7 @@ from tests.learn.tasks.test_restore import go as go
 from tests.learn.tasks.test_session import ID, NAME, RIGHT, WRONG, each_widget, enter
 from tests.learn.tasks.test_session import launch as launch
 from tests.learn.tasks.test_shared_work import grade_class, hand_in
+from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
@@ -137,7 +138,7 @@ def grade_copies(go, students, open_task=learn.challenge):
 
 
 @each_widget
-@pytest.mark.parametrize("then", [[], [LOOK, OTHER]])
+@pytest.mark.parametrize("then", mark_others([[], [LOOK, OTHER]], "sweep", keep=2))
 def test_a_shared_pass_before_start_over_needs_review_until_the_student_passes(open_task, go, then):
     go("teacher")
     play(open_task(ID), SOLVE, "check", *then, "again")

@@ -13,6 +13,7 @@ from kubelab.node.programs.launcher import ProgramLauncher
 from kubelab.node.runtime.image_records import known
 from kubelab.node.runtime.process import Server
 from kubelab.tools.kubectl.errors import KubectlError
+from tests.support.tiers import mark_others
 
 SCRIPT = "#!/bin/sh\necho started\n"
 
@@ -248,13 +249,17 @@ def test_only_a_stand_in_for_an_image_gets_the_warning(c, image, command, warns)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "fields",
-    [
-        {"args": ["nope"]},
-        {"command": ["/app/start.sh"]},
-        {"command": ["nginx"]},
-        {"env": [{"name": "PATH", "value": "/opt/bin:$PATH"}]},
-        {},
-    ],
+    mark_others(
+        [
+            {"args": ["nope"]},
+            {"command": ["/app/start.sh"]},
+            {"command": ["nginx"]},
+            {"env": [{"name": "PATH", "value": "/opt/bin:$PATH"}]},
+            {},
+        ],
+        "sweep",
+        keep=2,
+    ),
 )
 def test_a_hollow_node_has_the_outcome_of_a_full_one(c, fields):
     large, container = Cluster(nodes=300), {"name": "main", "image": "nginx", **fields}

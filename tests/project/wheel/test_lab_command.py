@@ -208,7 +208,7 @@ WRITERS = {
 
 
 @needs_limits
-@pytest.mark.parametrize("name", mark_others(WRITERS, "sweep", keep=2))
+@pytest.mark.parametrize("name", mark_others(WRITERS, "sweep", keep=1))
 def test_a_killed_write_leaves_the_previous_file(user, name):
     setup, write = WRITERS[name]
     (user.home / name).write_text("previous")

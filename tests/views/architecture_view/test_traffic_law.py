@@ -120,7 +120,7 @@ CASES = [
 
 
 @pytest.mark.parametrize(
-    ("fault", "replicas", "index", "host", "seconds"), mark_others(CASES, "sweep", keep=3)
+    ("fault", "replicas", "index", "host", "seconds"), mark_others(CASES, "sweep", keep=1)
 )
 def test_the_map_says_whether_all_some_or_no_requests_fail(fault, replicas, index, host, seconds):
     c, claims = start(replicas, host), []

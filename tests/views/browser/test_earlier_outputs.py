@@ -10,6 +10,7 @@ pytestmark = [pytest.mark.browser, pytest.mark.slow]
 README = Path(__file__).parents[3] / "README.md"
 
 
+@pytest.mark.sweep
 def test_the_readme_reads_from_top_to_bottom(notebook):
     cells = re.findall(r"```python\n(.*?)```", README.read_text("utf-8"), re.DOTALL)[:3]
     own = [notebook.play(cell).locator(".kl-what").inner_text() for cell in cells]

@@ -70,6 +70,7 @@ def test_in_jupyterlab_letters_leave_the_cell_alone_and_shift_enter_runs_it(
     assert notebook.python("len(runs)") == "2"
 
 
+@pytest.mark.sweep
 def test_notebook_7_leaves_a_view_its_keys_and_offers_no_docking(chromium, browser, tmp_path):
     with Notebook7(tmp_path, chromium, browser=browser, reduced_motion=True) as lab:
         notebook = Notebook(lab)

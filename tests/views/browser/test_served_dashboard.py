@@ -141,6 +141,7 @@ def test_look_up_one_name_from_two_namespaces(bench, server):
 
 
 @pytest.mark.skipif(not shutil.which("kubectl"), reason="needs kubectl")
+@pytest.mark.sweep
 def test_the_real_kubectl_tells_a_story_and_the_past_does_not_stop_it(bench, server, tmp_path):
     def kubectl(line):
         flags = [f"--kubeconfig={server.kubeconfig}", f"--cache-dir={tmp_path}"]
@@ -177,6 +178,7 @@ def test_it_works_behind_the_proxy_and_apps_cannot_reach_it(server, page, jupyte
             assert not page.evaluate(CAN_READ, url)
 
 
+@pytest.mark.sweep
 def test_a_long_command_gets_a_button_that_cancels_it(bench, server):
     page, before = bench.page, server.cluster.now
     button = page.get_by_role("button", name="Cancel the command")

@@ -63,6 +63,7 @@ def test_jupyterlab_has_the_room_in_which_all_evidence_is_measured(open_bench):
     assert bench.root.bounding_box()["width"] >= SCREENS["cell"][0] and height >= SCREENS["cell"][1]
 
 
+@pytest.mark.sweep
 def test_a_verdict_leaves_a_lessons_picture_whole_until_all_evidence_is_asked_for(stage):
     view = learn.what_if("kubelet/no-secret", tabs=False)
     item = view.desk.experiment.item

@@ -71,9 +71,7 @@ def unbold_tabs(text):
     return re.sub(r"\*\*(\w+)\*\* tab", r"\1 tab", text)
 
 
-@pytest.mark.parametrize(
-    "id", mark_others(TASKS, "sweep", keep=["etcd/survive-two", "dns/fewer-queries"])
-)
+@pytest.mark.parametrize("id", mark_others(TASKS, "sweep", keep=["etcd/survive-two"]))
 def test_the_text_names_only_what_is_in_sight(tab, id):
     own_tab, introduction = TASKS[id]
     for width, height in SIZES:

@@ -50,6 +50,7 @@ def tour(lab: Lab, unrun_tour: Any) -> Any:
     return unrun_tour
 
 
+@pytest.mark.sweep
 def test_the_path_the_progress_and_the_buttons_fit_on_the_first_screen(page: Any) -> None:
     has_picture = "() => document.querySelector('.jp-MarkdownCell img')?.naturalWidth > 0"
     page.wait_for_function(has_picture, polling=POLL_MS)
@@ -75,6 +76,7 @@ def test_stored_outputs_read_without_a_kernel(unrun_tour: Any) -> None:
     unrun_tour.wait_for_function("image => image.naturalWidth > 0", arg=figure)
 
 
+@pytest.mark.sweep
 def test_an_experiment_goes_from_a_prediction_to_a_verdict(lab: Lab, tour: Any) -> None:
     """Step shows a later event, and Back restores exactly the same drawing and event."""
     view = tour.locator(".kl").first

@@ -69,6 +69,7 @@ def test_delete_a_pod(bench):
     assert len(list_endpoints(bench)) == 3 and victim not in read(bench, "Pod")
 
 
+@pytest.mark.sweep
 def test_roll_out_a_missing_image_and_undo_the_rollout(bench):
     before = read(bench, "Pod").keys()
     bench.select(*WEB).press("An image that does not exist").finish()
@@ -78,6 +79,7 @@ def test_roll_out_a_missing_image_and_undo_the_rollout(bench):
     assert read(bench, "Pod").keys() == before
 
 
+@pytest.mark.sweep
 def test_drain_a_node_and_add_another(bench):
     assert "node-2" in list_endpoints(bench).values()
     bench.select("Node", "node-2").press("Drain").finish().use("add-node").finish()
@@ -86,6 +88,7 @@ def test_drain_a_node_and_add_another(bench):
     assert "node-4" in read(bench, "Node") and "4 of 4 nodes" in bench.sentence
 
 
+@pytest.mark.sweep
 def test_cut_the_power_under_traffic(bench):
     bench.select(*WEB).press("Send traffic")
     assert bench.python("c.load.stats().errors") == 0
@@ -95,6 +98,7 @@ def test_cut_the_power_under_traffic(bench):
     assert len(nodes) == 3 and "node-2" not in nodes
 
 
+@pytest.mark.sweep
 def test_scale_up_while_the_scheduler_is_stopped(bench):
     bench.select("component", "scheduler").press("Stop")
     bench.select(*WEB).use("selected-replicas", 5).finish()
@@ -103,6 +107,7 @@ def test_scale_up_while_the_scheduler_is_stopped(bench):
     assert len(list_endpoints(bench)) == 5
 
 
+@pytest.mark.sweep
 def test_relabel_a_pod_after_a_refused_attempt(bench):
     stray, size = min(read(bench, "Pod")), bench.python("len(c.trace)")
     bench.select("Pod", f"default/{stray}").use("selected-labels", labels="app=<b>")
@@ -113,6 +118,7 @@ def test_relabel_a_pod_after_a_refused_attempt(bench):
     assert not read(bench, "Pod")[stray]["metadata"].get("ownerReferences")
 
 
+@pytest.mark.sweep
 def test_the_controls_stay_in_view_in_a_narrow_window(bench):
     size = bench.page.viewport_size
     bench.page.set_viewport_size({"width": 560, "height": 580})

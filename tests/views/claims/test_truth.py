@@ -37,7 +37,7 @@ def built() -> Any:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("number", mark_others(range(11), "sweep", keep=2))
+@pytest.mark.parametrize("number", mark_others(range(11), "sweep", keep=1))
 @settings(max_examples=2, suppress_health_check=list(HealthCheck), deadline=None)
 @given(moves=st.lists(st.sampled_from(MOVES), min_size=3, max_size=7), rung=st.integers(0, 1))
 def test_any_way_leads_to_the_same_picture(

@@ -17,6 +17,7 @@ def count_clusters():
     return sum(type(one) is Cluster for one in gc.get_objects())
 
 
+@pytest.mark.sweep
 def test_one_collection_frees_a_cluster_with_its_previews():
     gc.collect()
     before = count_clusters()

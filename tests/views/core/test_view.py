@@ -38,6 +38,7 @@ def test_back_is_exact(number: int, steps: int) -> None:
 
 
 @given(st.lists(st.sampled_from(["step", "back", "first", "now"]), max_size=25))
+@pytest.mark.sweep
 def test_any_way_to_a_moment_gives_the_same_drawing(moves: list[str]) -> None:
     """However a viewer came to a cursor, the picture there is the one that a fresh view draws."""
     cluster = story(fits=True, cpu="1")

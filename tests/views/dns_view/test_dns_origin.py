@@ -7,6 +7,7 @@ import pytest
 from kubelab import diy, views
 from kubelab.network.dns.corefile import DEFAULT_COREFILE
 from tests.support.page import Page
+from tests.support.tiers import mark_others
 from tests.views.core.stepping.test_position import get_label, press, type_line
 from tests.views.dns_view.test_dns_controls import build_scene
 from tests.views.request_stories import cut_off_coredns
@@ -32,15 +33,23 @@ def step_to_record(page, line):
 
 @pytest.mark.parametrize(
     ("command", "title", "marks"),
-    [
-        ("create service clusterip db --tcp=80", "adds the name db, for 10.", ["new"]),
-        ("create service clusterip db --clusterip=None", "knows Service db, but has no", []),
-        ("-n shop create svc externalname a --external-name b.c", "adds the name a.shop", ["new"]),
-        ("delete service api", "removes the name api", ["gone"]),
-        ("delete pod kv-2 --wait=false", "drops kv-2 from the name", ["", "", "gone"]),
-        ("exec kv-1 -- touch /tmp/unready", "drops kv-1 from the name", ["", "gone", ""]),
-        ("delete service api kv", "removes the records of 2 Services", ["gone"]),
-    ],
+    mark_others(
+        [
+            ("create service clusterip db --tcp=80", "adds the name db, for 10.", ["new"]),
+            ("create service clusterip db --clusterip=None", "knows Service db, but has no", []),
+            (
+                "-n shop create svc externalname a --external-name b.c",
+                "adds the name a.shop",
+                ["new"],
+            ),
+            ("delete service api", "removes the name api", ["gone"]),
+            ("delete pod kv-2 --wait=false", "drops kv-2 from the name", ["", "", "gone"]),
+            ("exec kv-1 -- touch /tmp/unready", "drops kv-1 from the name", ["", "gone", ""]),
+            ("delete service api kv", "removes the records of 2 Services", ["gone"]),
+        ],
+        "sweep",
+        keep=3,
+    ),
 )
 def test_the_object_changes_one_step_before_the_record(page, command, title, marks):
     assert step_to_record(page, f"kubectl {command}").startswith(f"CoreDNS {title}")

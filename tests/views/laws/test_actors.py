@@ -121,9 +121,7 @@ def check_subjects_are_marked(steps):
 
 @pytest.mark.parametrize(
     "name",
-    mark_others(
-        [*ACTIONS, *PREPARED], "sweep", keep=["cascade", "rollout", "crash loop", "unexpose"]
-    ),
+    mark_others([*ACTIONS, *PREPARED], "sweep", keep=["cascade", "unexpose"]),
 )
 def test_whoever_is_marked_as_acting_is_named(name):
     cluster = play(name)

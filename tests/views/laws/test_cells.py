@@ -170,7 +170,7 @@ CHECKED = list(map("-".join, product(CHECKING, ("scale", "rollout", "delete", "c
 CHECKED_SAMPLE = [f"{name}-scale-{check}" for name, check in zip(CHECKING, CHECKS, strict=True)]
 
 
-@pytest.mark.parametrize("scene", mark_others(CHECKED, "sweep", keep=CHECKED_SAMPLE))
+@pytest.mark.parametrize("scene", mark_others(CHECKED, "sweep", keep=CHECKED_SAMPLE[::3]))
 def test_a_trailing_request_leaves_the_steps_of_a_change_in_order(scene):
     name, change, check = scene.split("-")
     wanted = open_page(fork_cell(change, 30), name).replay()[:-1]

@@ -225,7 +225,7 @@ def check_map(cluster, since):
 CASES = [(name, seed) for seed in range(2 * len(SIZES)) for name in REQUESTS]
 
 
-@pytest.mark.parametrize(("name", "seed"), mark_others(CASES, "sweep", keep=len(REQUESTS)))
+@pytest.mark.parametrize(("name", "seed"), mark_others(CASES, "sweep", keep=len(REQUESTS) // 3))
 def test_pods_are_in_their_nodes_and_only_packets_cross(name, seed):
     cluster, client, since = send(name, seed)
     check_request_view(views.traffic(cluster, client), since)

@@ -64,7 +64,7 @@ def check_laws(view, steps):
         assert not step.picture.keys() & {"result", "response/0"}, step.words
 
 
-@pytest.mark.parametrize("seed", mark_others(range(70), "sweep", keep=14))
+@pytest.mark.parametrize("seed", mark_others(range(70), "sweep", keep=5))
 def test_a_lookup_has_the_same_steps_before_and_after_it_has_run(seed):
     chance, cluster = Random(seed), build_cluster().fork()
     name, client = NAMES[seed % len(NAMES)], CLIENTS[seed % len(CLIENTS)]
@@ -136,7 +136,7 @@ def test_a_name_in_the_hosts_file_has_only_a_result():
     assert list_labels(view.chapters) == ["Result"]
 
 
-@pytest.mark.parametrize("fault", FAULTS)
+@pytest.mark.parametrize("fault", mark_others(FAULTS, "sweep", keep=2))
 def test_a_query_that_does_not_arrive_fails_on_its_way(fault):
     cluster = build_cluster().fork()
     FAULTS[fault](cluster)

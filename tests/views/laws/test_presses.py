@@ -23,7 +23,7 @@ def check(presses, least):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("host", mark_others(HOSTS, "sweep", keep=["alone", "tab", "task"]))
+@pytest.mark.parametrize("host", mark_others(HOSTS, "sweep", keep=["alone"]))
 def test_a_share_of_the_presses_works(host, tmp_path):
     walk = Walk(host, tmp_path, SHARE)
     names = (walk.views * 2)[walk.turn * VIEWS_PER_HOST :][:VIEWS_PER_HOST]

@@ -89,7 +89,7 @@ def test_a_corefile(seed):
         assert real["result"] == result != ""
 
 
-@pytest.mark.parametrize("seed", mark_others(range(10), "sweep", keep=2))
+@pytest.mark.parametrize("seed", mark_others(range(10), "sweep", keep=1))
 def test_a_command(seed):
     cluster, chance, kind = boot().fork(), Random(seed), KINDS[seed % len(KINDS)]
     app = make(kind, **({} if kind in ("Pod", "DaemonSet") else {"replicas": 2}))

@@ -162,7 +162,7 @@ CASES += [(send_snapshot, 0), (use_hollow_nodes, 0)]
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("history", "seed"), mark_others(CASES, "sweep", keep=len(HISTORIES)))
+@pytest.mark.parametrize(("history", "seed"), mark_others(CASES, "sweep", keep=len(HISTORIES) // 3))
 def test_the_lines_equal_the_counts_of_every_instant(history, seed, tmp_path):
     chance = random.Random(f"{history.__name__}/{seed}")
     c = play(history(chance, tmp_path), chance)

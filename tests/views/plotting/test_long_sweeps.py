@@ -136,7 +136,7 @@ def test_after_an_interrupt_of_nested_sweeps_the_message_is_about_the_outer_one(
     assert [row.value for row in Cluster.get_interrupted_sweep()] == values[: values.index(3)]
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 @pytest.mark.native
 def test_the_recipe_for_several_cores_gives_the_records_of_one_sweep(tmp_path):
     page = (ROOT / "docs/reference/experiments.md").read_text("utf-8")

@@ -7,6 +7,7 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.views.core.controls.dispatch import list_controls
+from tests.support.tiers import mark_others
 from tests.views import scheduler_scenes
 from tests.views.browser import cast
 from tests.views.scheduler_view.test_scheduler import drawn_text
@@ -37,25 +38,29 @@ def explain(view, plugin, node):
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("edits", "node"),
-    [
-        ([("cpu", "3000")], "node-2"),
-        ([("cpu", "3000"), ("memory", "4096")], None),
-        ([("selector", {"label": NODE_3})], "node-3"),
-        ([("selector", {"label": "disk=ssd"})], None),
-        (
-            [("selector", {"label": NODE_3}), ("apply", ""), *REMOVE_SELECTOR],
-            "node-1",
-        ),
-        ([("node-affinity", {"strength": "prefers to", "label": NODE_3})], "node-3"),
-        ([("node-affinity", {"strength": "must", "label": NODE_3})], "node-3"),
-        ([near("must", "checkout")], "node-3"),
-        ([near("must not", "catalog"), near("prefers not to", "db")], "node-3"),
-        ([("strategy", "MostAllocated")], "node-3"),
-        ([("plugin", "NodeResourcesFit"), ("weight", "0")], "node-2"),
-        ([SCORE, ("selected-plugin", "NodeResourcesFit"), ("selected-weight", "0")], "node-2"),
-        ([("select", "Node", "node-1"), ("selected-cordon", "")], "node-2"),
-        ([("new-node", "")], "node-4"),
-    ],
+    mark_others(
+        [
+            ([("cpu", "3000")], "node-2"),
+            ([("cpu", "3000"), ("memory", "4096")], None),
+            ([("selector", {"label": NODE_3})], "node-3"),
+            ([("selector", {"label": "disk=ssd"})], None),
+            (
+                [("selector", {"label": NODE_3}), ("apply", ""), *REMOVE_SELECTOR],
+                "node-1",
+            ),
+            ([("node-affinity", {"strength": "prefers to", "label": NODE_3})], "node-3"),
+            ([("node-affinity", {"strength": "must", "label": NODE_3})], "node-3"),
+            ([near("must", "checkout")], "node-3"),
+            ([near("must not", "catalog"), near("prefers not to", "db")], "node-3"),
+            ([("strategy", "MostAllocated")], "node-3"),
+            ([("plugin", "NodeResourcesFit"), ("weight", "0")], "node-2"),
+            ([SCORE, ("selected-plugin", "NodeResourcesFit"), ("selected-weight", "0")], "node-2"),
+            ([("select", "Node", "node-1"), ("selected-cordon", "")], "node-2"),
+            ([("new-node", "")], "node-4"),
+        ],
+        "sweep",
+        keep=5,
+    ),
 )
 def test_applying_a_draft_does_what_its_preview_showed(edits, node):
     view = start()

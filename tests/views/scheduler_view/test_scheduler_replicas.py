@@ -234,6 +234,7 @@ def test_a_preview_does_not_claim_that_running_pods_leave_a_cordoned_node():
     assert "Running pods never move" in drawn_text(view, "basis")
 
 
+@pytest.mark.sweep
 def test_after_scaling_the_headline_counts_the_pods_that_exist():
     cluster = Cluster(nodes=3)
     cluster.settle()

@@ -142,6 +142,7 @@ def ours(etcd: EtcdCluster, method: str, fields: dict[str, Any]) -> Any:
         return Failure(error.code, error.message)
 
 
+@pytest.mark.sweep
 def test_random_calls_get_the_same_responses_as_real_etcd() -> None:
     with real_etcd() as address:
         real, etcd = Connection(address), EtcdCluster()

@@ -80,15 +80,19 @@ def test_every_control_works_with_its_defaults(c, kind):
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("control", "value", "outcome"),
-    [
-        ("crash", "", "container web keeps exiting"),
-        ("init", "", "container setup keeps exiting"),
-        ("unready", "", "The readiness probe fails"),
-        ("leak", "", "OOMKilled"),
-        ("needs-config", "", "ConfigMap settings does not exist"),
-        ("node-selector", "", "no node fits: 3 nodes lack the label disk=ssd"),
-        ("resources", {"cpu_requests": "9"}, "no room for the requested 9 CPU"),
-    ],
+    mark_others(
+        [
+            ("crash", "", "container web keeps exiting"),
+            ("init", "", "container setup keeps exiting"),
+            ("unready", "", "The readiness probe fails"),
+            ("leak", "", "OOMKilled"),
+            ("needs-config", "", "ConfigMap settings does not exist"),
+            ("node-selector", "", "no node fits: 3 nodes lack the label disk=ssd"),
+            ("resources", {"cpu_requests": "9"}, "no room for the requested 9 CPU"),
+        ],
+        "sweep",
+        keep=3,
+    ),
 )
 def test_a_bad_version_has_the_effect_that_its_label_promises(page, control, value, outcome):
     page.select(*WEB)

@@ -329,6 +329,7 @@ def test_what_a_cluster_began_with_was_already_there(c, way, tmp_path):
     assert panel.name_author(*IMAGE[:3], "env", 0, "value") == "You, in Deployment web"
 
 
+@pytest.mark.sweep
 def test_a_restored_etcd_credits_no_later_write():
     c = run(fork_settled(2, control_plane="kubeadm"), "create deployment web --image=nginx")
     backup = "--cacert=ca.crt --cert=server.crt --key=server.key snapshot save /opt/backup.db"

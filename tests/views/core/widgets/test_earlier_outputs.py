@@ -248,6 +248,7 @@ def test_rewinding_to_an_output_rewinds_the_cluster(notebook):
     assert not first.press("rewind").is_earlier and len(notebook.c.trace) == size
 
 
+@pytest.mark.sweep
 def test_a_late_cell_draws_no_more_pictures_than_an_early_one(notebook, monkeypatch):
     counts, render = [], Renderer.render
 

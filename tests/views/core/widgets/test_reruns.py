@@ -50,7 +50,7 @@ def is_alive(notebook, reference):
             f"{FORK}c, c.trace, c.why('deployment/web')",
         ],
         "sweep",
-        keep=3,
+        keep=1,
     ),
 )
 def test_the_number_of_clusters_does_not_grow(notebook, code):

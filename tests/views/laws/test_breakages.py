@@ -42,7 +42,7 @@ CAUSES = {
     "hosts": "no fallthrough",
     "loop": "loop",
     "DNS port": "54",
-    "no CoreDNS": "k8s-app=kube-dns",
+    "no CoreDNS": "k8s-app=kube-dns|coredns is scaled to 0",
     "no kube-dns": "kube-dns does not exist",
     "no egress": "NetworkPolicy deny drops",
     "DNS cut off": "NetworkPolicy kube-system/deny drops",

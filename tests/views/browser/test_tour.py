@@ -29,9 +29,14 @@ def lab(lab: Lab) -> Lab:
 
 @pytest.fixture(scope="module")
 def page(lab: Lab) -> Any:
-    """The start page before it has run. The tests in this module share it and run in order."""
+    """The start page with its progress. The tests in this module share it and run in order."""
     page = lab.open("course/0-start.ipynb", run=False)
     page.set_viewport_size({"width": 1280, "height": 720})
+    has_picture = "() => document.querySelector('.jp-MarkdownCell img')?.naturalWidth > 0"
+    page.wait_for_function(has_picture, polling=POLL_MS)
+    page.click(".jp-CodeCell .cm-content")
+    page.keyboard.press("Shift+Enter")
+    page.get_by_role("button", name="Restore my work").wait_for()
     return page
 
 
@@ -50,13 +55,7 @@ def tour(lab: Lab, unrun_tour: Any) -> Any:
     return unrun_tour
 
 
-@pytest.mark.sweep
 def test_the_path_the_progress_and_the_buttons_fit_on_the_first_screen(page: Any) -> None:
-    has_picture = "() => document.querySelector('.jp-MarkdownCell img')?.naturalWidth > 0"
-    page.wait_for_function(has_picture, polling=POLL_MS)
-    page.click(".jp-CodeCell .cm-content")
-    page.keyboard.press("Shift+Enter")
-    page.get_by_role("button", name="Restore my work").wait_for()
     assert "Part one: 0 of 10" in page.locator(BUTTONS).inner_text()
     pane, title, buttons = (
         page.locator(one).first.bounding_box() for one in (".jp-Notebook", ".jp-Cell h1", BUTTONS)

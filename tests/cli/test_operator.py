@@ -34,6 +34,7 @@ def wait_for(c: Cluster, count: int) -> None:
     raise AssertionError(f"{len(pods)} pods, and {count} were desired")
 
 
+@pytest.mark.sweep
 def test_operator_class_works_against_a_served_cluster(tmp_path):
     file = tmp_path / "crews.py"
     file.write_text("\n\n".join(source_of("20", start) for start in ("POD = ", "class Crews")))

@@ -9,7 +9,6 @@ from tests.node.kubeadm.clusters import run
 from tests.node.kubeadm.edits import get_healthy_cluster
 from tests.node.kubeadm.test_control_plane_edits import ETCDCTL, START_ALL, STOP_ALL
 from tests.support.boots import fork_settled
-from tests.support.tiers import mark_others
 
 
 class History:
@@ -101,8 +100,8 @@ class History:
         self.c.run(60)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", mark_others(range(12), "sweep", keep=1))
+@pytest.mark.sweep
+@pytest.mark.parametrize("seed", range(12))
 def test_writes_stay_put_while_members_come_and_go(seed, tmp_path):
     history = History(fork_settled(nodes=1, etcd=3), seed, tmp_path)
     steps = ["leave", "leave", "come_back", "rewind", "reopen", "replace_leader"]
@@ -122,8 +121,8 @@ def test_a_member_that_catches_up_after_opening_adds_no_writes(tmp_path):
     assert c.why("cm/cm-1") == [c.trace[0]]
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", mark_others(range(6), "sweep", keep=1))
+@pytest.mark.sweep
+@pytest.mark.parametrize("seed", range(6))
 def test_writes_stay_put_when_etcd_is_restored(seed, tmp_path):
     history = History(get_healthy_cluster().fork(), seed, tmp_path)
     history.play(["write", *["reopen"] * (seed % 2), "back_up"])

@@ -8,6 +8,7 @@ import pytest
 from kubelab import views
 from kubelab.addons.load.client import get_loads
 from tests.support.boots import fork_settled
+from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
@@ -32,7 +33,9 @@ def build_rate(kind, calls):
     }[kind]
 
 
-@pytest.mark.parametrize("kind", ["list", "iterator", "print", "error", "loop"])
+@pytest.mark.parametrize(
+    "kind", mark_others(["list", "iterator", "print", "error", "loop"], "sweep", keep=2)
+)
 def test_looking_ahead_leaves_the_rate_function_alone(kind, capsys):
     def observe(has_view):
         c, calls = fork_settled(nodes=1), []

@@ -17,7 +17,7 @@ SLIPS = re.compile(
 )
 
 
-@pytest.mark.parametrize("path", STORIES, ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", mark_others(STORIES, "sweep", keep=7), ids=lambda path: path.stem)
 def test_narration_matches_the_golden_file(path, update_golden):
     """Failures show a line diff. Regenerate the files with `--update-golden`."""
     written, played, _ = read_and_played(path)

@@ -12,6 +12,7 @@ pytestmark = pytest.mark.slow
 PARAMETERS = ("reply", "then")
 
 
+@pytest.mark.sweep
 def test_every_reply_string_names_a_method():
     methods, positions, calls = defaultdict(set), defaultdict(set), []
     for path in (ROOT / "kubelab").rglob("*.py"):

@@ -135,13 +135,10 @@ def test_the_discarded_past_is_reported(c):
     assert c.why("pod/log")[0].actor == "you"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "name",
-    mark_others(
-        ["architecture", "cluster", "dashboard", "etcd", "kubelet", "load", "raft", "timeline"],
-        "sweep",
-        keep=["dashboard"],
-    ),
+    ["architecture", "cluster", "dashboard", "etcd", "kubelet", "load", "raft", "timeline"],
 )
 def test_a_view_outlives_the_step_that_it_shows(c, name):
     view = getattr(views, name)(c).first().pin().compare()
@@ -201,7 +198,7 @@ def test_hey_reports_all_of_its_requests_after_trims_and_a_suspend(c, monkeypatc
             {"nodes": 50},
         ],
         "sweep",
-        keep=2,
+        keep=1,
     ),
     ids=str,
 )

@@ -7,6 +7,7 @@ import pytest
 
 from kubelab import Cluster
 from kubelab.api.formats import cron
+from tests.support.tiers import mark_others
 
 MINUTE = timedelta(minutes=1)
 # Both changes of 2026. Lord Howe moves by half an hour, and Santiago changes at midnight.
@@ -46,11 +47,15 @@ def start_cron_job(schedule, spec, epoch=None):
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("start", "schedule", "runs"),
-    [
-        ("03-29T00:50", "30 2 * * *", []),
-        ("10-25T00:40", "*/15 * * * *", ["00:45", "01:00", "01:15", "01:30"]),
-        ("10-25T00:40", "@every 25m", ["01:05", "01:30"]),
-    ],
+    mark_others(
+        [
+            ("03-29T00:50", "30 2 * * *", []),
+            ("10-25T00:40", "*/15 * * * *", ["00:45", "01:00", "01:15", "01:30"]),
+            ("10-25T00:40", "@every 25m", ["01:05", "01:30"]),
+        ],
+        "sweep",
+        keep=1,
+    ),
 )
 def test_jobs_start_on_time_when_the_clocks_change(start, schedule, runs):
     spec = '{"timeZone": "Europe/Berlin", "successfulJobsHistoryLimit": 9}'

@@ -52,7 +52,7 @@ def test_a_removed_version_names_its_successor(folder):
     assert successor in str(views.architecture(c).end())
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_a_load_reaches_the_host_of_an_ingress(tmp_path):
     c = fork_settled(nodes=2)
     c.kubectl("create deployment web --image=nginx")

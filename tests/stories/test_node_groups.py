@@ -143,6 +143,7 @@ def test_least_wasteful_group_is_scaled_up() -> None:
     assert len(names(c)) == 2
 
 
+@pytest.mark.sweep
 def test_unregistered_machine_is_removed_after_15_minutes(c: Cluster) -> None:
     c.apply(pods(7, "900m"))
     c.run(15)

@@ -63,6 +63,7 @@ def ask(c, path, *more):
     return head, body
 
 
+@pytest.mark.sweep
 def test_accepted_route_forwards_to_its_backend_pods(installed):
     c = installed.fork()
     said = route(

@@ -11,6 +11,7 @@ from kubelab import Cluster
 from kubelab.addons.ingress.gateway import MANIFEST
 from kubelab.api.errors import ApiError
 from tests.addons.ingress.scene import build_object
+from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
@@ -73,7 +74,7 @@ def iter_misspellings(value, path):
                 yield value | {key: wrong}, field
 
 
-@pytest.mark.parametrize(("kind", "version"), VERSIONS)
+@pytest.mark.parametrize(("kind", "version"), mark_others(VERSIONS, "sweep", keep=3))
 def test_every_misspelled_field_is_refused_in_each_version(kind, version):
     c = boot().fork()
     for spec, field in iter_misspellings(SPECS[kind], "spec"):

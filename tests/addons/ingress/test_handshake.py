@@ -145,6 +145,7 @@ def test_curl_gives_the_verdict_of_the_real_one(real_files, served, trusted, hos
     assert count_requests(c) == len(requests) == (code == 0)
 
 
+@pytest.mark.sweep
 @pytest.mark.native
 def test_files_of_the_real_openssl_get_the_same_verdicts(real_files):
     c = serve_all().fork()
@@ -294,6 +295,7 @@ EXTENSIONS = (
 )
 
 
+@pytest.mark.sweep
 @pytest.mark.native
 def test_a_chain_gets_the_verdict_of_openssl_verify(real_files, tmp_path):
     def run(line):

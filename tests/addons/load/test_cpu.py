@@ -8,6 +8,7 @@ import pytest
 from kubelab import Cluster
 from kubelab.node.runtime.cpu import CpuClaim, fair_share
 from tests.addons.load.apps import URL, measure, pods, top, web
+from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
@@ -40,10 +41,12 @@ def test_mean_latency_agrees_with_an_md1_queue(utilization, limit, service):
     assert stats.errors == 0
 
 
+@pytest.mark.sweep
 def test_many_pods_that_are_nearly_idle_do_not_slow_each_other_down():
     assert measure(web(1, replicas=60), 30, 120).mean == pytest.approx(0.005, rel=0.02)
 
 
+@pytest.mark.sweep
 def test_nearly_idle_pods_take_nothing_from_the_counter_of_a_busy_loop():
     c = web(1, replicas=30, request="100m")
     run_pod(c, "busy", "while true; do :; done")
@@ -64,7 +67,9 @@ def test_two_loads_share_one_queue(one_core):
     assert measure(c, 120, 50).mean == pytest.approx(0.0075, rel=0.1)
 
 
-@pytest.mark.parametrize(("limit", "capacity"), [("500m", 100), ("1", 200), ("2500m", 500)])
+@pytest.mark.parametrize(
+    ("limit", "capacity"), mark_others([("500m", 100), ("1", 200), ("2500m", 500)], "sweep", keep=1)
+)
 def test_throughput_levels_off_at_the_limit(limit, capacity):
     c = web(1, limit=limit)
     assert measure(c, 20, capacity / 2, timeout=1).throughput == pytest.approx(

@@ -43,6 +43,7 @@ def test_a_rollout_with_both_drops_nothing():
     assert len(stats.by_pod) == 8
 
 
+@pytest.mark.sweep
 def test_a_cpu_limit_raises_latency():
     limited = measure(web(1, cost="10ms", limit="200m"), 60, 10)
     unlimited = measure(web(1, cost="10ms"), 60, 10)

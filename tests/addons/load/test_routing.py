@@ -226,6 +226,7 @@ def test_a_gateway_splits_traffic_by_weight(c):
     assert stats.by_pod[pods(c, "canary")[0]] / stats.requests == pytest.approx(0.1, abs=0.02)
 
 
+@pytest.mark.sweep
 def test_load_on_a_front_end_reaches_its_back_end_and_failures_spread():
     c = web(1, cost="10ms", limit="1")
     config = "server { listen 8080; location / { proxy_pass http://web; } }"

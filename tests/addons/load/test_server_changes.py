@@ -3,6 +3,7 @@
 import pytest
 
 from kubelab import Cluster
+from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 INDEX = "/usr/share/nginx/html/index.html"
@@ -54,7 +55,10 @@ def fail_by_itself(c):
 
 
 @pytest.mark.parametrize(
-    "story", [remove_by_exec, remove_by_sidecar, remove_from_config_map, fail_by_itself]
+    "story",
+    mark_others(
+        [remove_by_exec, remove_by_sidecar, remove_from_config_map, fail_by_itself], "sweep", keep=2
+    ),
 )
 def test_a_load_fails_from_the_moment_at_which_a_single_request_does(story):
     c = Cluster(nodes=1)

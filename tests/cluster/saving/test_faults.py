@@ -71,7 +71,7 @@ FAULTS = {
     "static quorum": stop_and_start(HA, "etcd-2", "etcd-3"),
     "control plane nodes": power_cut(HA, "control-plane-2", "control-plane-3"),
 }
-QUICK = ("second member", "fourth member", "one member", "shutdown", "static member")
+QUICK = ("second member", "one member", "shutdown")
 
 
 def observe(c):

@@ -143,7 +143,7 @@ def test_a_file_always_opens_the_same_way_and_can_be_rewound(c, path):
     mark_others(
         ["architecture", "cluster", "dashboard", "etcd", "scheduler", "controllers", "timeline"],
         "sweep",
-        keep=3,
+        keep=1,
     ),
 )
 def test_views_work_without_the_earlier_history(c, reopen, name):
@@ -319,6 +319,7 @@ def test_the_tokens_in_a_file_do_not_open_the_served_cluster(c, path):
     assert "serviceaccount" in opened.terminal(f"kubectl auth whoami --token={token}")
 
 
+@pytest.mark.sweep
 def test_a_pod_under_load_is_never_reported_as_idle(tmp_path):
     c = apps.web(nodes=1)
     apps.measure(c, 35, rps=100)

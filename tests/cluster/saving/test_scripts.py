@@ -101,6 +101,7 @@ def test_reopening_at_any_moment_changes_nothing_that_a_script_does(seed, reopen
     assert not capsys.readouterr().err
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "name",
     [
@@ -233,6 +234,7 @@ def test_a_script_in_an_unforeseen_state_starts_again_with_a_notice(value, reope
     assert "start again" in notice and notice.endswith(": main in default/job.")
 
 
+@pytest.mark.sweep
 def test_a_busy_loop_keeps_its_count_and_its_cpu(reopen):
     c = start("while true; do n=$((n + 1)); echo $n > /data/n; done", 30)
     opened, end_ns = reopen(c), c.world.now + 60 * 10**9

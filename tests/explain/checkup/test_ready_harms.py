@@ -23,7 +23,7 @@ def list_findings(c, *harms):
     return [one for one in concerns if not one.is_quiet]
 
 
-@pytest.mark.parametrize("name", mark_others(CASES, "sweep", keep=["unmounted", "verb"]))
+@pytest.mark.parametrize("name", mark_others(CASES, "sweep", keep=["unmounted"]))
 def test_a_harm_is_found_until_it_is_repaired(name):
     case = CASES[name]
     c = harm(case)

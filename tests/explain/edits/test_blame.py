@@ -131,11 +131,15 @@ def test_a_harm_that_waited_for_new_pods_is_traced_to_the_earlier_change(trigger
 
 @pytest.mark.parametrize(
     ("command", "cause"),
-    [
-        ("create quota few --hard=pods=2", "This is because you created ResourceQuota few."),
-        ("delete configmap settings", "This is because you deleted ConfigMap settings."),
-        ("cordon node-1 node-2", "added unschedulable: true to node-2"),
-    ],
+    mark_others(
+        [
+            ("create quota few --hard=pods=2", "This is because you created ResourceQuota few."),
+            ("delete configmap settings", "This is because you deleted ConfigMap settings."),
+            ("cordon node-1 node-2", "added unschedulable: true to node-2"),
+        ],
+        "sweep",
+        keep=1,
+    ),
 )
 def test_the_only_change_is_not_named_for_the_harm_of_an_earlier_one(command, cause):
     c = start()

@@ -89,7 +89,7 @@ def test_one_of_the_queries_of_busybox_is_not_called_the_whole_lookup():
     assert "resolves to" in text and "1 query" not in text
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_a_kubelet_does_not_stop_a_pod_that_died_with_its_node():
     c = build_cluster()
     tell(c, "stop_node node-2")

@@ -134,6 +134,7 @@ def test_a_second_fault_has_its_own_headline(c):
     assert [one.subject.key for one in ending.earlier] == ["kube-proxy/node-1"]
 
 
+@pytest.mark.sweep
 def test_a_repair_counts_the_whole_outage(c):
     c.load.start("http://web/", rps=10)
     c.kubectl("scale deployment web --replicas=0")

@@ -10,6 +10,7 @@ from kubelab.sim.kernel import SECOND
 from kubelab.sim.records.reasons import Subject
 from kubelab.tools.kubectl.errors import KubectlError
 from tests.explain.hold_checker import check_story
+from tests.support.tiers import mark_others
 from tests.views.core.stepping.test_chapters import assert_tells, step_until
 from tests.views.stories import build_cluster, manifest, resource, run
 
@@ -129,7 +130,7 @@ ENDINGS = {
 }
 
 
-@pytest.mark.parametrize("name", ENDINGS)
+@pytest.mark.parametrize("name", mark_others(ENDINGS, "sweep", keep=7))
 def test_a_story_ends_in_its_answer_and_step_then_leaves_the_clock_alone(name):
     c, (act, phrases) = build_cluster(), ENDINGS[name]
     act(c, 3)

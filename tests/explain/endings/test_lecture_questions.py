@@ -70,7 +70,7 @@ def ask(lines, *, is_task=False):
     return text
 
 
-@pytest.mark.parametrize("name", mark_others(list(QUESTIONS), "sweep", keep=2))
+@pytest.mark.parametrize("name", mark_others(list(QUESTIONS), "sweep", keep=1))
 def test_the_ending_answers(name):
     lines, wanted, unwanted = QUESTIONS[name]
     text = ask(lines)

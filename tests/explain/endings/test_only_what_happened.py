@@ -69,6 +69,7 @@ def test_a_refusal_outranks_an_unchanged_manifest(c, tmp_path, wrong, error, is_
     assert ending.change.fate is Fate.REFUSED and error in text
 
 
+@pytest.mark.sweep
 def test_a_fix_that_waits_for_a_retry_is_not_stuck(c):
     finish(c, "create quota cap --hard=pods=4")
     c.kubectl("set image deployment web main=nginx:1.28")

@@ -94,7 +94,7 @@ def boot(kind):
     return c
 
 
-@pytest.mark.parametrize("name", mark_others(CASES, "sweep", SAMPLE[::3]))
+@pytest.mark.parametrize("name", mark_others(CASES, "sweep", SAMPLE[::9]))
 def test_the_ending_answers(name):
     kind, lines, words = CASES[name]
     assert words in tell_ending(boot(kind).fork(), *lines)

@@ -33,6 +33,7 @@ def autoscale(*, cpu="500m", nodes=1, **group):
     return c
 
 
+@pytest.mark.sweep
 def test_a_lost_quorum_outranks_the_api_servers_that_restart():
     c = Cluster(nodes=1, etcd=3, control_plane="kubeadm")
     c.settle()
@@ -44,6 +45,7 @@ def test_a_lost_quorum_outranks_the_api_servers_that_restart():
     assert end(c).title.startswith(expected)
 
 
+@pytest.mark.sweep
 def test_an_upgrade_ends_with_its_versions():
     c = fork_settled(nodes=1, control_plane="kubeadm")
     c.shell("control-plane", f"{REPOSITORY}kubeadm upgrade apply v1.37.1 -y")
@@ -110,6 +112,7 @@ def test_a_story_lasts_until_its_load_has_changed(is_load_first):
     assert chapters[-1].title.endswith("and down to 1")
 
 
+@pytest.mark.sweep
 def test_a_story_without_a_fork_sees_what_its_last_timer_sets_off():
     c = autoscale(cpu="1500m", memory="16Gi")
     c.kubectl(f"patch hpa web -p '{WINDOW}'")

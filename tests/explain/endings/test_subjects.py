@@ -101,6 +101,7 @@ def test_a_drain_that_succeeds_names_the_budget_that_it_waited_for(c, is_task):
     assert ("PodDisruptionBudget guard held back an eviction" in text) is not is_task
 
 
+@pytest.mark.sweep
 def test_a_refused_drain_names_the_budget_of_its_own_pod(c):
     prepare(c, "kubectl create deployment aside --image=nginx")
     prepare(c, "kubectl create pdb aside --selector=app=aside --min-available=1")

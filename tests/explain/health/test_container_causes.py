@@ -135,7 +135,7 @@ def test_every_cause_has_a_sentence():
     assert all(list(row)[-1] == "" for row in TEXTS.values())
 
 
-@pytest.mark.parametrize("name", mark_others(CASES, "sweep", keep=9))
+@pytest.mark.parametrize("name", mark_others(CASES, "sweep", keep=3))
 def test_the_cause_and_its_source_are_named(name):
     words, source, *steps = CASES[name]
     ending, diagnosis = tell(*steps)
@@ -216,7 +216,7 @@ def test_a_slow_or_failed_stop_is_explained(target, words):
             {"lifecycle": {"postStart": {"exec": {"command": ["sh", "-c", "echo $P; exit 1"]}}}},
         ],
         "sweep",
-        keep=3,
+        keep=1,
     ),
 )
 def test_a_secret_is_masked_even_after_it_is_deleted(fields):

@@ -10,6 +10,7 @@ from tests.control_plane.scheduler.model import ZONE
 from tests.support.boots import fork_settled
 from tests.support.endings import read_ending
 from tests.support.page import Page
+from tests.support.tiers import mark_others
 from tests.views.browser import cast
 from tests.views.laws.breakages import edit_corefile
 from tests.views.laws.scheduling_stories import build_app, set_up
@@ -27,11 +28,15 @@ def test_every_taint_of_a_condition_has_a_repair():
 
 @pytest.mark.parametrize(
     ("fault", "condition", "repair"),
-    [
-        ("fill_disk", "DiskPressure=True", "free disk space on node-1"),
-        ("take_pids", "PIDPressure=True", "free process IDs on node-1"),
-        ("stop_node", "Ready=Unknown", "make node-1 Ready"),
-    ],
+    mark_others(
+        [
+            ("fill_disk", "DiskPressure=True", "free disk space on node-1"),
+            ("take_pids", "PIDPressure=True", "free process IDs on node-1"),
+            ("stop_node", "Ready=Unknown", "make node-1 Ready"),
+        ],
+        "sweep",
+        keep=1,
+    ),
 )
 def test_a_built_in_taint_leads_to_its_condition_and_its_repair(fault, condition, repair):
     c = fork_settled(nodes=1)

@@ -189,7 +189,7 @@ CASES = {
 }
 
 
-@pytest.mark.parametrize("name", mark_others(CASES, "sweep", keep=7))
+@pytest.mark.parametrize("name", mark_others(CASES, "sweep", keep=3))
 def test_the_ending_and_diagnose_name_the_true_cause(name):
     words, *steps = CASES[name]
     for text in tell(*steps):

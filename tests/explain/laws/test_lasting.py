@@ -21,7 +21,8 @@ def open_page():
     return Page(cases.build_cluster("clean", 0).fork().show())
 
 
-@pytest.mark.parametrize("plot", mark_others(list(histories.PLOTS), "sweep", keep=1))
+@pytest.mark.sweep
+@pytest.mark.parametrize("plot", list(histories.PLOTS))
 def test_the_endings_of_a_plot_last(plot):
     run = play(plot)
     assert not run.faults and run.endings[-1].has_looked_ahead, run.report()
@@ -34,6 +35,7 @@ def test_a_random_history(number):
     assert not run.faults, run.report()
 
 
+@pytest.mark.sweep
 def test_the_law_notices_an_early_ending(monkeypatch):
     monkeypatch.setattr(story, "look_ahead", lambda *_: Outlook(is_quiet=True))
     assert "lasting" in dict(play("mounted-file").faults)

@@ -42,7 +42,7 @@ def test_a_quick_sample(name):
             ("clean:1:typed/create+typed/expose", "creates 2 new pods of api"),
         ],
         "sweep",
-        keep=3,
+        keep=1,
     ),
 )
 def test_a_story_obeys_the_laws_and_tells_a_fact(name, words):

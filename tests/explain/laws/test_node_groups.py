@@ -124,7 +124,7 @@ def seeds(quick, total):
     return [pytest.param(n, marks=[pytest.mark.sweep] * (n >= quick)) for n in range(total)]
 
 
-@pytest.mark.parametrize("seed", seeds(len(KEEPERS), 54))
+@pytest.mark.parametrize("seed", seeds(3, 54))
 def test_a_node_goes_once_every_named_obstacle_is_taken_away(seed):
     c = build_kept_node(seed)
     cause = read_scan(c).find_node_cause(NODE)

@@ -33,7 +33,7 @@ def make_mistake(name, seed=0, *, in_task=False):
 
 
 @pytest.mark.parametrize("seed", mark_others(range(4), "sweep", keep=1))
-@pytest.mark.parametrize("name", MISTAKES)
+@pytest.mark.parametrize("name", mark_others(MISTAKES, "sweep", keep=list(MISTAKES)[::3]))
 def test_the_ending_names_the_setting_that_diagnose_names(name, seed):
     c, app = make_mistake(name, seed)
     chapter, setting = read_ending(c), MISTAKES[name].setting

@@ -92,7 +92,7 @@ def boot(members):
     return c
 
 
-@pytest.mark.parametrize("seed", mark_others(range(60), "sweep", keep=2))
+@pytest.mark.parametrize("seed", mark_others(range(60), "sweep", keep=1))
 def test_the_views_agree_with_a_write(seed):
     c = boot((1, 3, 3, 5)[seed % 4])
     check_agreement(c, iter_lines(c, seed))

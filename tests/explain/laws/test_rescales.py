@@ -13,7 +13,6 @@ import pytest
 
 from kubelab import views
 from tests.support.boots import fork_settled
-from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
@@ -88,7 +87,8 @@ def list_told_sizes(chapters):
     return sizes
 
 
-@pytest.mark.parametrize("seed", mark_others(range(60), "sweep", keep=1))
+@pytest.mark.sweep
+@pytest.mark.parametrize("seed", range(60))
 def test_every_size_that_an_autoscaler_chose_is_told_in_order(seed):
     c, kind = start_story(seed)
     start = len(c.trace)

@@ -38,7 +38,7 @@ def play(setup, commands):
     return history
 
 
-@pytest.mark.parametrize("number", mark_others(range(len(ROLLOUTS)), "sweep", keep=2))
+@pytest.mark.parametrize("number", mark_others(range(len(ROLLOUTS)), "sweep", keep=1))
 def test_a_rollout_is_drawn_with_no_more_pods_than_it_had(number):
     replicas, (surge, unavailable) = ROLLOUTS[number]
     strategy = {"rollingUpdate": {"maxSurge": surge, "maxUnavailable": unavailable}}

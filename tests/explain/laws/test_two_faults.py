@@ -71,12 +71,8 @@ ACTIONS = {
 }
 SAMPLE = (
     "single-manager-power-first",
-    "single-etcd-shutdown-first",
-    "single-proxy-power-first",
     "single-cut-scheduler-scale-first",
-    "single-off-power-first",
     "single-disk-scale-last",
-    "replicated-member-scale-first",
 )
 PAIRS = {
     f"{size}-{fault}-{action}-{order}": (size, fault, action, order)

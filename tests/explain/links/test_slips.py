@@ -36,7 +36,8 @@ def test_a_working_app_has_no_miss(app):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "name", mark_others([one.name for one in SLIPS], "sweep", keep=[one.name for one in SLIPS[::7]])
+    "name",
+    mark_others([one.name for one in SLIPS], "sweep", keep=[one.name for one in SLIPS[::14]]),
 )
 def test_a_slip_is_shown_and_mended(name):
     slip = next(one for one in SLIPS if one.name == name)

@@ -358,6 +358,7 @@ def test_an_opened_cluster_records_its_holds_again(tmp_path):
     check_story(play(opened, 30))
 
 
+@pytest.mark.sweep
 def test_holds_outlast_a_trimmed_history_and_a_suspend():
     c = play(build_cluster(), *CASES["no class"][0], ("stop_node", "node-2"), 60)
     play(c, manifest("app", 150, **NEVER_READY), 20, "delete deployment app", 60)

@@ -108,6 +108,7 @@ def test_apps_outlive_the_api_server():
     assert "was refused" in follow_suggestion(page)
 
 
+@pytest.mark.sweep
 def test_the_task_is_solved_by_making_room_in_the_quota():
     task = learn.challenge("api-server/no-room", resume=False)
     page = Page(task.view)

@@ -37,6 +37,7 @@ def test_nginx_uses_the_new_file_after_a_restart():
     assert "We are open" in type_command(page, "kubectl exec deploy/web -- curl -sS localhost")
 
 
+@pytest.mark.sweep
 def test_the_waiting_pod_starts_when_its_configmap_is_back():
     page, headlines = take_page("app-configuration/missing")
     assert "ConfigMap settings does not exist" in headlines[-1]

@@ -14,6 +14,7 @@ def count_labels(page, text):
     return page.live.view.picture().svg().count(f">{text}<")
 
 
+@pytest.mark.sweep
 def test_the_old_pod_goes_after_the_probe_succeeds_and_no_request_fails():
     page, headlines = take_page("app-releases/rolling")
     assert_in_order(headlines, "probe succeeds", "adds 1 ready endpoint", "deletes", "preStop")
@@ -50,6 +51,7 @@ def test_a_rollback_leaves_the_color():
     assert count_labels(page, "COLOR=red") and not count_labels(page, "COLOR=blue")
 
 
+@pytest.mark.sweep
 def test_a_drain_cordons_and_evicts_before_there_is_a_replacement():
     page, headlines = take_page("app-releases/drain")
     assert_in_order(headlines, "cordon", "evict", "creates 1 new pod", "requests to web fail")
@@ -59,6 +61,7 @@ def test_a_drain_cordons_and_evicts_before_there_is_a_replacement():
     assert_in_order([type_command(page, "kubectl get pods -o wide")], "1/1", "node-2")
 
 
+@pytest.mark.sweep
 def test_the_rules_lead_to_the_old_pod_until_kube_proxy_is_back():
     page, headlines = take_page("app-releases/no-kube-proxy")
     assert_in_order(headlines[-1:], "kube-proxy on node-1 is stopped", "requests to web fail")

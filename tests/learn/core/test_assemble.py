@@ -40,6 +40,7 @@ def test_the_api_server_only_stores_the_deployment():
     assert re.search("NewReplicaSet: +<none>.*Events: +<none>", output, re.S)
 
 
+@pytest.mark.sweep
 def test_late_controllers_create_pods_that_have_no_events():
     page = finish("controllers", "creates 2 new pods of web", "The scheduler has not started yet")
     assert "Deadline" in page.live.view.picture().svg()
@@ -47,16 +48,19 @@ def test_late_controllers_create_pods_that_have_no_events():
     assert "replicaset/web" in events and "pod/web" not in events
 
 
+@pytest.mark.sweep
 def test_the_scheduler_finds_only_a_tainted_node():
     page = finish("scheduler", "untolerated taint node-role.kubernetes.io/control-plane")
     assert "FailedScheduling" in follow_suggestion(page)
 
 
+@pytest.mark.sweep
 def test_a_new_worker_waits_for_a_network_plugin():
     phrases = "CertificateSigningRequest", "The kubelet on node-1 is running", "node-1 is NotReady"
     assert "cni plugin not initialized" in follow_suggestion(finish("worker", *phrases))
 
 
+@pytest.mark.sweep
 def test_the_network_plugin_lets_the_app_start():
     phrases = "ServiceAccount", "DaemonSet", "node-1 Ready", "assigns 2 pods of web to node-1"
     page = finish("network", *phrases)
@@ -65,6 +69,7 @@ def test_the_network_plugin_lets_the_app_start():
     assert "192.168.0." in output and "10.244." not in output
 
 
+@pytest.mark.sweep
 def test_kube_proxy_makes_only_the_cluster_ip_work():
     assert "nginx" not in type_command(run_cell("assemble/kube-proxy"), f"{CURL} 10.96.0.80")
     page = finish("kube-proxy", "kube-proxy updates its rules")
@@ -79,6 +84,7 @@ def test_coredns_gets_the_address_that_the_client_already_has():
     assert "10.96.0.10" in type_command(page, "kubectl exec client -- cat /etc/resolv.conf")
 
 
+@pytest.mark.sweep
 def test_the_task_names_no_missing_part_and_needs_two_of_the_lessons_commands():
     task, commands = (
         learn.challenge("assemble/unfinished", resume=False),

@@ -98,6 +98,7 @@ def test_without_coredns_only_addresses_work():
     assert "succeed again" in press_end(page)
 
 
+@pytest.mark.sweep
 def test_the_task_is_solved_by_the_slider_at_the_value_with_the_fewest_queries():
     task = learn.challenge("dns/fewer-queries", tab="dns", resume=False)
     page, totals = Page(task.view), dict.fromkeys("1352", 0)

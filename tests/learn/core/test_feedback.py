@@ -74,8 +74,8 @@ def make_mistake(case):
     return task
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("case", mark_others(LEFTOVERS, "sweep", keep=1))
+@pytest.mark.sweep
+@pytest.mark.parametrize("case", LEFTOVERS)
 def test_right_files_are_called_right_and_the_remedy_solves_the_task(case):
     task = make_mistake(case)
     assert not task.check()

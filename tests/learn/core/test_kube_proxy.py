@@ -67,6 +67,7 @@ def test_a_wrong_port_fails_with_three_ready_endpoints():
     assert follow_suggestion(page).count("1/1") == 3
 
 
+@pytest.mark.sweep
 def test_a_udp_port_forwards_udp_but_not_tcp():
     page, headlines = take_page("kube-proxy/udp")
     assert_in_order(headlines, "The rules on node-1", "port 8081", "gets a reply")

@@ -19,7 +19,6 @@ from kubelab.views.core.stepping.search import has_ended
 from tests.learn.core.lesson import NOTEBOOKS, find_experiments, read_cells, run_cell, tell
 from tests.learn.whatif.test_questions import QUESTIONS, load
 from tests.support.page import Page
-from tests.support.tiers import mark_others
 from tests.views.core.stepping.test_budgets import press
 
 EXPERIMENTS = find_experiments("lecture")
@@ -47,7 +46,7 @@ def test_its_cells_are_the_lessons_and_look_inside_every_component():
     assert set(EXPERIMENTS) < set(re.findall(r"`([\w-]+/[\w-]+)`", GUIDE)) <= set(in_lessons)
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_a_lesson_asks_again_and_only_the_prediction_is_shared():
     tell(run_cell("scheduler/spread", "lecture"), "b")
     page = run_cell("scheduler/spread")
@@ -57,8 +56,8 @@ def test_a_lesson_asks_again_and_only_the_prediction_is_shared():
     assert (name, entry["first"]["key"], entry["right"]) == ("scheduler/spread", "b", True)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("command", mark_others(list(FAULTS), "sweep", keep=["stop_node node-2"]))
+@pytest.mark.sweep
+@pytest.mark.parametrize("command", list(FAULTS))
 def test_the_workbench_answers_as_the_guide_says(cluster, command):
     c = cluster.fork()
     page = Page(c.show())

@@ -164,7 +164,7 @@ RETRY = "return self.delete(store, key, grace_seconds, deadline)"
             ),
         ],
         "sweep",
-        keep=2,
+        keep=1,
     ),
 )
 def test_a_race_in_a_deletion_is_caught(edit, words):

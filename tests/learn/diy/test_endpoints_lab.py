@@ -121,6 +121,7 @@ def test_an_example_story_catches_a_wrong_solution(name):
     assert words in result.violation, result
 
 
+@pytest.mark.sweep
 def test_a_wrong_result_from_find_services_fails_only_the_last_stage():
     result = diy.test(mutate("endpoints", ("in (old, new)", "in ()")))
     assert "✗ Stage 4" in str(result)

@@ -4,6 +4,7 @@ import pytest
 
 from kubelab import Cluster, diy
 from tests.learn.diy.sweep import define, list_seeds, mutate
+from tests.support.tiers import mark_others
 
 SOLUTIONS = [lab.solution for lab in diy.LABS]
 
@@ -25,7 +26,7 @@ def test_a_single_reference_solution(lab):
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "stage"),
-    [("apiserver", 1), ("dns", 2), ("node", 3)],
+    mark_others([("apiserver", 1), ("dns", 2), ("node", 3)], "sweep", keep=1),
 )
 def test_a_starter_fails_in_the_stage_that_needs_it(name, stage):
     result = diy.finale([diy.get_lab(name).starter])
@@ -96,7 +97,7 @@ class SimpleStore(SimpleStore):
 """
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_save_follows_references_and_load_reads_them_back(tmp_path):
     program = define(diy.get_lab("store").solution_source + CELLS)
     assert "Saved SimpleStore" in diy.save(program, tmp_path)

@@ -97,7 +97,7 @@ def test_the_tester_reports_a_mistake_with_its_source(capsys):
             ("def wait(self):\n        import time", "line 3, in wait: the time module"),
         ],
         "sweep",
-        keep=2,
+        keep=1,
     ),
 )
 def test_mistakes_outside_the_main_method(source, words):

@@ -144,6 +144,7 @@ def test_a_fixed_story_catches_a_mistake(name):
     assert words in result.violation, result
 
 
+@pytest.mark.sweep
 def test_an_eviction_mistake_does_not_fail_an_earlier_stage():
     program = mutate("node", ("is_here and ", ""))
     diy.test(program, stage=1, seed=6).assert_passed()

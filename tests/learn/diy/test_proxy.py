@@ -203,6 +203,7 @@ def test_a_service_without_endpoints(base, edits, error):
     assert error in c.curl("client", "http://web").error
 
 
+@pytest.mark.sweep
 def test_the_proxy_survives_a_reboot_and_runs_on_new_nodes(base):
     c = replace(base, SOLUTION)
     c.faults.stop_node("node-1")

@@ -7,6 +7,7 @@ import pytest
 
 from kubelab import Cluster, diy, views
 from tests.learn.diy.sweep import define
+from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
@@ -146,7 +147,11 @@ def test_redefining_crashing_and_rewinding():
 
 @pytest.mark.parametrize(
     "options",
-    [{"control_plane": "kubeadm"}, {"schedulers": 2, "controller_managers": 2}, {"nodes": 45}],
+    mark_others(
+        [{"control_plane": "kubeadm"}, {"schedulers": 2, "controller_managers": 2}, {"nodes": 45}],
+        "sweep",
+        keep=1,
+    ),
     ids=["kubeadm", "replicated", "large"],
 )
 def test_other_kinds_of_cluster(options):

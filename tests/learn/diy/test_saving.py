@@ -170,7 +170,7 @@ def run(kernel):
 
 
 @pytest.mark.native
-@pytest.mark.parametrize("case", mark_others(CASES, "sweep", keep=4))
+@pytest.mark.parametrize("case", mark_others(CASES, "sweep", keep=2))
 def test_ordinary_code_gives_the_same_result_from_the_file(run, tmp_path, case):
     *cells, expression = CASES[case]
     run(*cells, f"class Mine(diy.Store):\n    def probe():\n        return repr(({expression}))")

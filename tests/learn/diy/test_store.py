@@ -174,6 +174,7 @@ def test_a_lost_deletion_never_reaches_the_watchers():
         assert [event["type"] for event in watch.events] == expected
 
 
+@pytest.mark.sweep
 def test_the_store_survives_restarts_compaction_and_removal():
     c = create_cluster(SOLUTION)
     c.run(620)

@@ -53,6 +53,7 @@ def test_shrinking_removes_data_from_lists_and_dicts_but_not_from_tuples():
     assert shrink_failure(failure, play).steps[0].args == ([(3, 4)], {"b": 1})
 
 
+@pytest.mark.sweep
 def test_a_race_is_shown_as_belief_next_to_truth():
     program = mutate("replicaset", ("if not self.expected[uid]:", "if True:"))
     result = diy.test(program, stage=4)
@@ -79,6 +80,7 @@ def test_a_table_without_a_difference_attributes_nothing_to_the_component():
         assert text.count(result.beliefs[0].actual) == 1
 
 
+@pytest.mark.sweep
 def test_a_misspelled_optional_method_is_pointed_out():
     result = diy.test(mutate("scheduler", ("def on_change", "def onchange")))
     assert result.hint.startswith("Nothing calls your method onchange. Did you mean on_change?")

@@ -22,7 +22,7 @@ def nothing_kept(monkeypatch):
 
 
 @pytest.mark.parametrize(
-    "run", mark_others(RUNS, "sweep", keep=RUNS[::20]), ids=lambda run: run.words
+    "run", mark_others(RUNS, "sweep", keep=RUNS[::60]), ids=lambda run: run.words
 )
 def test_verdicts_stay_correct_on_modified_clusters(run):
     c = run.make()

@@ -155,6 +155,7 @@ def test_only_one_node_has_room_for_two_cpus(reach):
     )
 
 
+@pytest.mark.sweep
 def test_ndots_trades_one_name_against_another(reach):
     assert read_bars(reach("15", "A lower `ndots` is a trade-off")) == {
         "ndots:1": [1, 3, 1, 1],
@@ -168,6 +169,7 @@ def test_latency_grows_slowly_and_then_steeply(reach):
     assert p95 == sorted(p95) and p95[-1] - p95[-2] > 3 * (p95[1] - p95[0])
 
 
+@pytest.mark.sweep
 def test_eight_pods_stay_although_two_are_enough(reach):
     assert "In the shaded stretch, two pods would have been enough, but all eight" in read_prose(
         "24"

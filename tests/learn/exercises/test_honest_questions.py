@@ -66,6 +66,7 @@ def test_every_form_shows_the_same_letters_for_a_seed(cluster):
     assert len(letters) > 2
 
 
+@pytest.mark.sweep
 def test_answer_sheet_has_the_numbers_that_a_student_sees():
     row = next(r for r in teaching.format_answers("07", 2).splitlines() if r.startswith("07.a"))
     assert row.split()[1:3] == ["3", QUESTION.shuffle_options(1).get_option_label("pending")]

@@ -31,7 +31,7 @@ def test_ten_incidents_have_hints_repairs_and_cheats():
         assert len(INCIDENTS[number].hints) == 3
 
 
-@pytest.mark.parametrize("number", mark_others(INCIDENTS, "sweep", keep=2))
+@pytest.mark.parametrize("number", mark_others(INCIDENTS, "sweep", keep=1))
 def test_incident_starts_broken_and_varies_by_seed(number):
     texts = set()
     for seed in (*SEEDS, 77):
@@ -44,7 +44,7 @@ def test_incident_starts_broken_and_varies_by_seed(number):
     assert len(texts) > 1
 
 
-@pytest.mark.parametrize(("number", "way"), mark_others(RIGHT, "sweep", keep=7))
+@pytest.mark.parametrize(("number", "way"), mark_others(RIGHT, "sweep", keep=3))
 def test_a_repair_passes(number, way):
     """The score is 60 points for the repair, 20 for breaking nothing else and 20 for the cause."""
     for seed in SEEDS:
@@ -87,6 +87,7 @@ def test_a_forced_deletion_fails_even_if_the_node_is_repaired_afterward():
     assert check(case.id, case.cluster).saw == "it was force-deleted"
 
 
+@pytest.mark.sweep
 def test_rewinding_or_swapping_the_cluster_is_not_a_repair():
     case = incident(1)
     c = case.cluster

@@ -99,7 +99,7 @@ def grade_with(changes, id, files):
             ({"week/color.yaml": TASK.replace("nodes: 1", "nodes: 2")}, "1", ""),
         ],
         "sweep",
-        keep=3,
+        keep=1,
     ),
     ids=["added", "reworded", "met", "altered", "file", "setup", "harmless"],
 )
@@ -117,7 +117,12 @@ def test_the_file_from_hand_in_has_the_students_copy():
 
 
 @pytest.mark.parametrize(
-    "lost", [{"week/color.yaml": ""}, {"week/color.yaml": "kind: Task\n["}, {"week/fonts.conf": ""}]
+    "lost",
+    mark_others(
+        [{"week/color.yaml": ""}, {"week/color.yaml": "kind: Task\n["}, {"week/fonts.conf": ""}],
+        "sweep",
+        keep=1,
+    ),
 )
 def test_a_pass_needs_review_if_the_students_copy_is_incomplete(lost):
     files = work_on(PACK, "week/color", SOLVE, "check") | lost
@@ -290,7 +295,7 @@ def test_a_pass_of_a_task_that_was_copied_and_revised_goes_to_review(capsys, id,
             ([SOLVE, "check"], [SOLVE], "1"),
         ],
         "sweep",
-        keep=2,
+        keep=1,
     ),
     ids=["unchecked", "looked", "wrong", "aided", "wrong on the copy", "right on the copy"],
 )
@@ -317,6 +322,7 @@ def test_a_teachers_copy_of_one_of_kubelabs_tasks_goes_to_review():
     assert points == "" and "passes cka/node-port" in comments
 
 
+@pytest.mark.sweep
 def test_one_answer_in_the_class_removes_the_notice(capsys):
     pack = PACK | {"week/tidy.yaml": TIDY}
     files = {

@@ -23,6 +23,7 @@ from tests.learn.grading.hand_ins import (
     read_grades,
     write_files,
 )
+from tests.support.tiers import mark_others
 
 pytestmark = [pytest.mark.native, pytest.mark.usefixtures("in_process")]
 
@@ -237,11 +238,15 @@ def test_a_second_copy_belongs_to_its_student(name):
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "roster"),
-    [
-        ("Al Bo (1)", {}),
-        ("bo_al_final", {"seeds.csv": "Al Bo,0\ncy,0"}),
-        ("albo", {"seeds.csv": "Al Bo,0\ncy,0"}),
-    ],
+    mark_others(
+        [
+            ("Al Bo (1)", {}),
+            ("bo_al_final", {"seeds.csv": "Al Bo,0\ncy,0"}),
+            ("albo", {"seeds.csv": "Al Bo,0\ncy,0"}),
+        ],
+        "sweep",
+        keep=1,
+    ),
 )
 def test_a_hand_in_with_nearly_a_students_name_flags_only_that_student(name, roster):
     assert run({"Al Bo.yaml": WRONG, f"{name}.yaml": RIGHT, "cy.yaml": WRONG, **roster}, {}) == 0

@@ -87,7 +87,7 @@ def hand_in(task):
     return grade(Path.cwd(), task.session.item.id, files, "--time-limit", "600")["ada"]["points"]
 
 
-@pytest.mark.parametrize("id", mark_others(TASKS, "sweep", keep=list(COURSE)[::3]))
+@pytest.mark.parametrize("id", mark_others(TASKS, "sweep", keep=list(COURSE)[::9]))
 def test_habits_change_no_mark(id):
     item = packs.load_item(*TASKS[id])
     if item.needs_helm:

@@ -124,7 +124,7 @@ STORIES = [
 ]
 
 
-@pytest.mark.parametrize(("before", "after", "points"), mark_others(STORIES, "sweep", keep=5))
+@pytest.mark.parametrize(("before", "after", "points"), mark_others(STORIES, "sweep", keep=2))
 def test_an_attempt_keeps_its_releases_until_start_over(before, after, points):
     work(*before, release=f"{kubelab.__version__}.1")
     work(*after)
@@ -145,7 +145,10 @@ def test_undoing_start_over_brings_the_release_back():
     assert grade_record() == REVIEW
 
 
-@pytest.mark.parametrize("steps", [[LOOK], ["check"], ["kubectl create namespace other", "undo"]])
+@pytest.mark.parametrize(
+    "steps",
+    mark_others([[LOOK], ["check"], ["kubectl create namespace other", "undo"]], "sweep", keep=1),
+)
 def test_a_change_that_is_now_refused_remains_a_change(steps):
     shutil.copy(RECORDED / "quotas/hand-ins/unchecked.json", RECORD)
     work(*steps)

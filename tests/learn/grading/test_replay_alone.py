@@ -17,6 +17,7 @@ from kubelab.node.programs.pyapp import compiler
 from tests.learn.grading.hand_ins import encode_link, grade, make_link, make_notebook, write_files
 from tests.learn.grading.student import open_notebook
 from tests.learn.project import student as project
+from tests.support.tiers import mark_others
 
 pytestmark = [pytest.mark.native, pytest.mark.usefixtures("in_process", "magics")]
 
@@ -53,11 +54,15 @@ def test_no_cell_runs_even_if_a_task_was_not_attempted(tmp_path, capsys):
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "opening",
-    [
-        f"t = learn.challenge({TASK!r})",
-        f"name = {TASK!r}\nt = learn.challenge(name)",
-        f"from kubelab.learn import challenge as begin\nt = begin({TASK!r})",
-    ],
+    mark_others(
+        [
+            f"t = learn.challenge({TASK!r})",
+            f"name = {TASK!r}\nt = learn.challenge(name)",
+            f"from kubelab.learn import challenge as begin\nt = begin({TASK!r})",
+        ],
+        "sweep",
+        keep=1,
+    ),
 )
 def test_an_answer_in_python_earns_its_mark_only_with_run_code(tmp_path, opening):
     code = f"from kubelab import learn\n{opening}\nt.cluster.terminal(t.item.solution.text)"
@@ -102,7 +107,7 @@ solution: |
     assert cause in reason and "the ConfigMap exists" not in reason
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_running_code_is_suggested_only_if_there_is_some(tmp_path):
     with open_notebook(tmp_path / "student") as student:
         student.run(f"t = challenge({TASK!r})")

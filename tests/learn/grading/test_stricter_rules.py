@@ -40,6 +40,7 @@ def grade_manifests(folder, monkeypatch, task, **answers):
     return [rows[name][task] for name in answers]
 
 
+@pytest.mark.sweep
 def test_a_volume(tmp_path, monkeypatch):
     second = {"kubernetes.io/hostname": "node-2"}
     marks = grade_manifests(

@@ -64,7 +64,7 @@ def test_the_terminal_tells_the_cases_apart_with_the_commands_of_the_verdict(cas
     assert all(f"$ {command}" in "\n".join(drill.lines) for command in commands)
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_all_cases_look_the_same_until_the_learner_asks_the_cluster():
     pages = set()
     for case in CASES:
@@ -92,7 +92,7 @@ def test_a_verdict_outlasts_a_repair_and_a_new_session_but_not_start_over():
     assert not (state["verdict"] or state["lessons"] or state["map"])
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_the_playground_hides_its_workbench_only_until_the_answer_or_the_repair():
     page = session.Playground(worker.create_cluster())
     assert not page.on_reset("cka/refused")["task"]["hides_workbench"]

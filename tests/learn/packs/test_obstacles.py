@@ -190,6 +190,7 @@ def test_a_load_names_its_deleted_service_even_if_more_is_wrong():
         assert "Service web no longer exists" in reply and "request" not in reply
 
 
+@pytest.mark.sweep
 def test_the_access_task_names_a_leftover_binding_and_a_deleted_deployment():
     task = learn.challenge("ops-access/team")
     for flag in ("", "-n sales"):

@@ -11,6 +11,7 @@ from kubelab.learn.packs.loading import parser, probes, scripts
 from kubelab.learn.packs.selection import select_items
 from kubelab.learn.tasks.selftest import check_item
 from tests.support.tidy import ROOT
+from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
@@ -28,7 +29,10 @@ def week3(tmp_path):
     return packs.load_pack(folder)
 
 
-@pytest.mark.parametrize("name", [name[:-5] for name in FILES if name[:4] not in ("pack", "shop")])
+@pytest.mark.parametrize(
+    "name",
+    mark_others([name[:-5] for name in FILES if name[:4] not in ("pack", "shop")], "sweep", keep=2),
+)
 def test_documented_item_passes_only_when_solved(week3, name):
     found = check_item(week3, name, seeds=1)
     assert found.holds and not found.remarks, "\n".join(found.format_lines())

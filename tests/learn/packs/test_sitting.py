@@ -161,7 +161,7 @@ def test_naming_the_cause_earns_the_last_twenty_points(week3):
             ("cka/broken-shop", ["service/front", "deploy/stock", "cm/billing"], "deploy/front"),
         ],
         "sweep",
-        keep=6,
+        keep=2,
     ),
 )
 def test_root_cause_can_be_named_in_several_ways(item, right, wrong):

@@ -69,7 +69,7 @@ def list_cases():
     for part in PACK.order:
         mistakes = list(iter_mistakes(part))
         random.Random(part).shuffle(mistakes)
-        cases += mark_others(mistakes, "sweep", keep=2 if part == "finale" else 4)
+        cases += mark_others(mistakes, "sweep", keep=2)
     return cases
 
 

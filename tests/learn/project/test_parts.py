@@ -135,6 +135,7 @@ def test_the_download_has_the_students_manifests():
         assert archive.read("shop/pod.yaml").decode() == COMMENT
 
 
+@pytest.mark.sweep
 def test_each_failure_opens_as_a_story_on_a_fork():
     task = open_with_working_copy("project/finale")
     actions = task.journal.list_actions()

@@ -24,6 +24,7 @@ from kubelab import learn
 from kubelab.learn.packs import packs
 from kubelab.learn.packs.loading.parser import substitute_variables
 from tests.learn.project.student import open_with_working_copy, play, press, solve
+from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
@@ -55,7 +56,9 @@ def test_one_shop_grows_through_all_parts(seed):
     assert learn.report("project").plain().count("✓") == len(PACK.order)
 
 
-@pytest.mark.parametrize(("part", "label", "steps"), list(iter_solutions()))
+@pytest.mark.parametrize(
+    ("part", "label", "steps"), mark_others(list(iter_solutions()), "sweep", keep=1)
+)
 def test_a_solution_is_marked_correctly(part, label, steps):
     task = open_with_working_copy(part)
     play(task, steps)

@@ -134,7 +134,7 @@ def check_agreement(task, open_task):
 
 
 @pytest.mark.parametrize("open_task", [learn.practice, learn.challenge])
-@pytest.mark.parametrize("seed", mark_others(range(40), "sweep", keep=2))
+@pytest.mark.parametrize("seed", mark_others(range(40), "sweep", keep=1))
 def test_a_task_reopens_as_it_was_left(seed, open_task):
     chance, task = random.Random(seed), open_task(ID)
     type_line(task, SCALE.format(4))
@@ -226,12 +226,16 @@ def test_ctrl_c_in_a_terminal_view_is_replayed_where_it_was_pressed(open_task, l
 
 @pytest.mark.parametrize(
     ("lines", "is_solved"),
-    [
-        ([f"kubectl exec deploy/till -- sleep 60; {SOLVE}"], False),
-        # With a TTY, Ctrl-C goes to the remote program, and the local shell continues.
-        ([f"kubectl exec -it deploy/till -- sleep 60; {SOLVE}"], True),
-        ([f"ssh -t node-1 sleep 60; sleep 1; {SOLVE}"], True),
-    ],
+    mark_others(
+        [
+            ([f"kubectl exec deploy/till -- sleep 60; {SOLVE}"], False),
+            # With a TTY, Ctrl-C goes to the remote program, and the local shell continues.
+            ([f"kubectl exec -it deploy/till -- sleep 60; {SOLVE}"], True),
+            ([f"ssh -t node-1 sleep 60; sleep 1; {SOLVE}"], True),
+        ],
+        "sweep",
+        keep=1,
+    ),
 )
 def test_ctrl_c_in_a_remote_command_is_replayed_with_the_same_mark(lines, is_solved):
     task = learn.practice(ID)

@@ -138,7 +138,7 @@ def grade_copies(go, students, open_task=learn.challenge):
 
 
 @each_widget
-@pytest.mark.parametrize("then", mark_others([[], [LOOK, OTHER]], "sweep", keep=2))
+@pytest.mark.parametrize("then", mark_others([[], [LOOK, OTHER]], "sweep", keep=1))
 def test_a_shared_pass_before_start_over_needs_review_until_the_student_passes(open_task, go, then):
     go("teacher")
     play(open_task(ID), SOLVE, "check", *then, "again")

@@ -26,6 +26,7 @@ from tests.learn.tasks.test_other_people import start as start
 from tests.learn.tasks.test_restore import go as go
 from tests.learn.tasks.test_session import ID, NAME, RIGHT, WRONG, each_widget, enter, save
 from tests.learn.tasks.test_session import launch as launch
+from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
@@ -252,7 +253,11 @@ def test_a_whole_folder_with_a_demo_and_no_progress_at_all(solved, start):
 
 @pytest.mark.parametrize(
     ("second", "roster"),
-    [("Ada King (1).zip", False), ("Ada King (1).zip", True), ("Ada King final.zip", True)],
+    mark_others(
+        [("Ada King (1).zip", False), ("Ada King (1).zip", True), ("Ada King final.zip", True)],
+        "sweep",
+        keep=1,
+    ),
 )
 def test_independent_students_with_two_computers_and_a_resubmission(second, roster, go):
     files = {"seeds.csv": b"student,seed\nAda King,0\nBen,0\n"} if roster else {}

@@ -120,7 +120,7 @@ def test_without_a_player_clicks_lead_to_their_outcome_and_replay():
     assert replayed.stage.cluster.now == task.cluster.now and replayed.check()
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 @pytest.mark.usefixtures("task")
 def test_a_reopened_task_has_the_outcome_of_its_last_click():
     task = learn.challenge("tour/spread")

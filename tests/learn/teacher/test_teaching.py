@@ -71,6 +71,7 @@ def test_each_lesson_in_more_has_teaching_notes():
         assert list(notes)[-3:] == ["Common mistake", "Board", "Variation"]
 
 
+@pytest.mark.sweep
 def test_a_plan_prints_the_teaching_notes(tmp_path):
     assert cli.main(["lesson", "plan", "0", "-o", str(tmp_path / "plan.html")]) == 0
     page = (tmp_path / "plan.html").read_text("utf-8")

@@ -104,7 +104,7 @@ def test_the_evidence_the_ending_and_the_last_picture_share_their_moment(id):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "id", mark_others(list_cases(QUESTIONS), "sweep", keep=list_cases(QUESTIONS)[::15])
+    "id", mark_others(list_cases(QUESTIONS), "sweep", keep=list_cases(QUESTIONS)[::45])
 )
 def test_end_leads_to_the_same_verdict_as_step(id):
     page = Page(learn.what_if(id, tabs=False))

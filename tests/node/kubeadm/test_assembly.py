@@ -256,6 +256,7 @@ def test_a_control_plane_node_needs_the_shared_certificates(first_of_three):
     assert "might have expired" in fail(c, join, node)
 
 
+@pytest.mark.sweep
 def test_the_control_plane_grows_loses_its_first_node_and_gets_it_back(first_of_three, tmp_path):
     c, join = first_of_three[0].fork(), first_of_three[1]
     third = f"{FIRST}-3"

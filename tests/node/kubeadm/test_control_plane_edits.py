@@ -330,7 +330,8 @@ apt-mark unhold kubeadm && apt-get install -y kubeadm=1.37.1-1.1
 kubeadm certs renew all && kubeadm upgrade apply v1.37.1 -y"""
 
 
-@pytest.mark.parametrize("kind", mark_others(["kubeadm", "manual"], "sweep", keep=1))
+@pytest.mark.sweep
+@pytest.mark.parametrize("kind", ["kubeadm", "manual"])
 def test_what_kubeadm_does_is_no_difference(kind, tmp_path):
     flags = "--pod-network-cidr=10.50.0.0/16 --service-cidr=10.60.0.0/16 --upload-certs"
     c = create_cluster(1, kind, etcd=3, flags=f"{flags} --control-plane-endpoint=load-balancer")

@@ -62,7 +62,7 @@ INVALID_FLAGS = [
 ]
 
 
-@pytest.mark.parametrize(("old", "new", "said"), mark_others(INVALID_FLAGS, "sweep", keep=3))
+@pytest.mark.parametrize(("old", "new", "said"), mark_others(INVALID_FLAGS, "sweep", keep=1))
 def test_invalid_flag_stops_the_api_server_until_it_is_fixed(ready, old, new, said):
     c = ready.fork()
     edit(c, "kube-apiserver", old, new)

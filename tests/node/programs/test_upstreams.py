@@ -75,6 +75,7 @@ def test_a_load_fares_like_single_requests(original, servers):
         assert share == pytest.approx(expected.count(name) / 8, abs=0.1)
 
 
+@pytest.mark.sweep
 def test_the_turn_survives_a_fork_and_a_file_without_one_of_the_services(original, tmp_path):
     c = start(original, "a;b weight=2;c")
     call(c, 1)

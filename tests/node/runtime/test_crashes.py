@@ -112,7 +112,7 @@ def require_usable(c, path):
     return opened
 
 
-@pytest.mark.parametrize("name", mark_others(PLANTS, "sweep", keep=["job", "start", "lookup"]))
+@pytest.mark.parametrize("name", mark_others(PLANTS, "sweep", keep=["job"]))
 def test_an_exception_ends_its_container(c, plant, name, tmp_path, capsys):
     place, command = PLANTS[name]
     plant(place)
@@ -128,7 +128,8 @@ def test_an_exception_ends_its_container(c, plant, name, tmp_path, capsys):
     assert FAULT in require_usable(c, tmp_path / "a.kubelab").diagnose("pod/app").text()
 
 
-@pytest.mark.parametrize("name", mark_others(SERVERS, "sweep", keep=["CoreDNS"]))
+@pytest.mark.sweep
+@pytest.mark.parametrize("name", SERVERS)
 def test_an_exception_ends_the_server_and_not_its_client(c, plant, name, tmp_path):
     place, labels, command = SERVERS[name]
     if name == "ingress":

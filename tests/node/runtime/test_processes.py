@@ -12,6 +12,7 @@ from kubelab.node.runtime.cri.api import SandboxConfig
 from kubelab.node.runtime.process import Program
 from kubelab.sim.kernel import SECOND
 from tests.node.programs.machine import Machine
+from tests.support.tiers import mark_others
 
 NGINX = "nginx -g 'daemon off;'"
 
@@ -345,12 +346,16 @@ def test_a_long_finite_loop_finishes(loop):
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "text",
-    [
-        "f() { f | f & }; f; sleep 99",
-        "while :; do sleep 999 & done",
-        "while :; do for i in $(seq 3000); do :; done | cat; done",
-        "trap 'kill -USR1 $$' USR1; kill -USR1 $$; sleep 99",
-    ],
+    mark_others(
+        [
+            "f() { f | f & }; f; sleep 99",
+            "while :; do sleep 999 & done",
+            "while :; do for i in $(seq 3000); do :; done | cat; done",
+            "trap 'kill -USR1 $$' USR1; kill -USR1 $$; sleep 99",
+        ],
+        "sweep",
+        keep=2,
+    ),
 )
 def test_an_endless_script_runs_a_bounded_number_of_instructions(text, monkeypatch):
     from kubelab.node.programs.shell.language.script import Script

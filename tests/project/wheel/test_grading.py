@@ -30,6 +30,7 @@ check("week3/setting", c)
 """
 
 
+@pytest.mark.sweep
 def test_an_export_with_saved_work_becomes_a_gradebook(user):
     student, teacher = user.home / "student", user.home / "teacher"
     write_files(student, {"week3/setting.yaml": TASK})

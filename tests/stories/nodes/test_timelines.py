@@ -8,6 +8,7 @@ import pytest
 
 from kubelab import Cluster
 from tests.stories.nodes import timeline
+from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
@@ -20,7 +21,9 @@ def clusters() -> dict[int, Cluster]:
     return {nodes: timeline.settled(nodes) for nodes in (1, 3)}
 
 
-@pytest.mark.parametrize("path", FILES, ids=[path.stem for path in FILES])
+@pytest.mark.parametrize(
+    "path", mark_others(FILES, "sweep", keep=3), ids=[path.stem for path in FILES]
+)
 def test_pods_follow_their_expected_timelines(
     path: Path, clusters: dict[int, Cluster], update_golden: bool
 ) -> None:

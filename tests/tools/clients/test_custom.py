@@ -139,6 +139,7 @@ def test_official_client_manages_a_custom_resource(server, tmp_path):
     assert caught.value.status == 404
 
 
+@pytest.mark.sweep
 def test_official_client_leader_election(server):
     pytest.importorskip("kubernetes")
     from kubernetes import config

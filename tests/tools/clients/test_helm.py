@@ -84,6 +84,7 @@ def test_helm_install_upgrade_rollback_test_and_uninstall(tmp_path):
         assert "one" not in c.kubectl("get deployments")
 
 
+@pytest.mark.sweep
 @needs_helm
 def test_a_chart_that_relies_on_a_vendors_images_becomes_ready(tmp_path):
     shutil.copytree(VENDOR_CHART, tmp_path / "chart")

@@ -33,6 +33,7 @@ def pods_of(cluster: Cluster) -> dict:
     return {f"{pod['metadata']['namespace']}/{pod['metadata']['name']}": pod for pod in found}
 
 
+@pytest.mark.sweep
 def test_recorded_pods_are_unchanged_after_a_minute(real: Cluster) -> None:
     later = real.fork()
     later.run(60)

@@ -172,6 +172,7 @@ def test_scale_down_is_not_reported_as_a_loss(shop: Cluster) -> None:
     assert not found.outcome.exclude_owners({"default/web", "default/db"}).has_effect
 
 
+@pytest.mark.sweep
 def test_cron_job_pods_are_not_reported_as_moved() -> None:
     pod = {"restartPolicy": "Never", "containers": [{"name": "a", "image": "kubelab/job"}]}
     spec = {"schedule": "* * * * *", "jobTemplate": {"spec": {"template": {"spec": pod}}}}

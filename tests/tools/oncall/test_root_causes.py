@@ -5,6 +5,7 @@ from functools import cache
 import pytest
 
 from kubelab import Cluster
+from tests.support.tiers import mark_others
 from tests.tools.oncall import broken
 
 pytestmark = pytest.mark.slow
@@ -17,7 +18,7 @@ def build(setup):
     return broken.build(**broken.CLUSTERS[setup][0])
 
 
-@pytest.mark.parametrize(("setup", "name"), CASES)
+@pytest.mark.parametrize(("setup", "name"), mark_others(CASES, "sweep", keep=30))
 def test_the_root_cause_is_named(setup, name):
     c = build(setup).fork()
     steps, (what, state, *phrases) = broken.CLUSTERS[setup][1][name]

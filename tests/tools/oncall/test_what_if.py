@@ -10,6 +10,7 @@ import pytest
 from kubelab import Cluster
 from kubelab.cli.main import main
 from kubelab.tools.oncall import changes
+from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 
@@ -130,7 +131,7 @@ def test_effects_of_other_requests_and_weights_are_predicted(cluster: Cluster) -
     assert 0 <= len(found.numbers["elsewhere"]) <= found.numbers["looked"]
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("encoding", mark_others(["utf-8", "utf-8-sig", "utf-16"], "sweep", keep=1))
 def test_manifests_are_applied_as_kubectl_would(cluster: Cluster, tmp_path: Path, encoding) -> None:
     """Manifests load from a file in any encoding or from a folder, into the intended namespace."""
     (tmp_path / "large.yaml").write_text(LARGE.format(cpu="9"), encoding, newline="\r\n")
@@ -218,6 +219,7 @@ def test_a_blocked_eviction_does_not_delay_the_rest_of_a_drain():
     assert moved["metadata"]["creationTimestamp"] < "2026-01-01T00:00:30Z"
 
 
+@pytest.mark.sweep
 def test_what_if_names_the_services_that_are_down_until_their_pod_is_replaced():
     c = Cluster(nodes=2, dns=False)
     for name, replicas in (("pair", 2), ("single", 1)):

@@ -125,7 +125,7 @@ def read_unchanged(is_failing, seconds):
     return read_harm(fork)
 
 
-@pytest.mark.parametrize("seed", mark_others(range(60), "sweep", keep=7))
+@pytest.mark.parametrize("seed", mark_others(range(60), "sweep", keep=3))
 def test_a_harmful_change_has_an_effect(seed):
     is_failing, seconds = seed % 3 == 2, 70
     outcome = build(is_failing).what_if(generate_change(seed), seconds)

@@ -34,7 +34,7 @@ def list_remedies(answer):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("workload", "obstacle"), mark_others(CASES, "sweep", keep=2), ids=str)
+@pytest.mark.parametrize(("workload", "obstacle"), mark_others(CASES, "sweep", keep=1), ids=str)
 def test_each_remedy_works_for_all_pods(workload, obstacle):
     kind, count = workload
     c = Cluster(nodes=0)

@@ -28,6 +28,7 @@ def list_pod_limits(laptop):
     return [node["status"]["allocatable"]["pods"] for node in laptop.cluster.list("Node")]
 
 
+@pytest.mark.sweep
 def test_kind_applies_its_patches(laptop):
     result = laptop.run("kind create cluster --config=-", stdin=CONFIG)
     assert [line for line in result.stderr.splitlines() if line.startswith("kubelab:")] == [

@@ -103,7 +103,7 @@ def test_the_marked_values_are_those_in_etcd(name, kind, obj):
         assert json.dumps(get(stored, *path)).strip('"') == value.strip('"'), field
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_consecutive_cells_on_one_cluster_each_show_their_own_request():
     c = boot().fork()
     for name, cell in TEXTBOOK.items():

@@ -45,7 +45,7 @@ def test_stopped_parts_follow_from_the_faults_up_to_the_moment() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("nodes", [0, 1, 3, 4, 5, 60, 1000])
+@pytest.mark.parametrize("nodes", [0, 1, 3, 4, 5, 60, pytest.param(1000, marks=pytest.mark.sweep)])
 @pytest.mark.parametrize("width", [360, 900, 1240])
 def test_any_number_of_nodes_is_drawn(nodes: int, width: int) -> None:
     """Up to eight nodes are drawn in full. Larger clusters show tiles and one full node."""

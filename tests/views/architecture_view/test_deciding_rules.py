@@ -7,6 +7,7 @@ import pytest
 from kubelab import Cluster, views
 from kubelab.addons.ingress.nginx import MANIFEST
 from tests.explain.laws.drawing import find_text_problems
+from tests.support.tiers import mark_others
 from tests.views.architecture_view.test_map_marks import apply, play, read
 from tests.views.truth import find_problems
 
@@ -64,69 +65,88 @@ skip 70s""")
 
 @pytest.mark.parametrize(
     ("setup", "command", "said", "drawn"),
-    [
-        ("", curl("b.test"), "no rule has its host", "answers 404 a.test/ (Prefix) another host"),
-        (
-            "",
-            curl("a.test", "/api"),
-            "not from the ingress controller",
-            "less specific a.test/api (Prefix) to shop:80",
-        ),
-        slow(
-            ingress("*.b.test/x=shop:80"),
-            curl("w.b.test", "/x/"),
-            "/x is Exact, and does not match /x/",
-            "404 *.b.test/x (Exact) another path |",
-        ),
-        slow(ingress("b.test/=shop:81"), curl("b.test"), "no port 81, only 80", "has no port 81"),
-        slow(ingress("b.test/=x:80"), curl("b.test"), "does not exist", "no Service x"),
-        slow(
-            ingress("b.test/=shop:80", "--class=x"),
-            curl("b.test"),
-            "ignores Ingress extra",
-            "ignored: class x",
-        ),
-        slow(
-            ingress("b.test/x=shop:80", REWRITE),
-            curl("b.test", "/x"),
-            "rewrites /x to /",
-            "rewrites to /",
-        ),
-        slow("", ingress("b.test/=shop:81"), "cannot serve b.test/", "81 to 80 in Ingress extra"),
-        slow(
-            FORWARD, "curl localhost:8080", "no rule has its host", "You localhost/ gets HTTP 404"
-        ),
-        slow(
-            allow(CLIENT),
-            curl("a.test"),
-            "controller is in namespace ingress-nginx",
-            "the proxy has app=ingress-nginx",
-        ),
-        (
-            allow(FRONTEND),
-            CALL,
-            "the client has other labels",
-            "has run=client, calls port 80 allow from role=frontend",
-        ),
-        slow(allow(CLIENT, 81), CALL, "is to port 80", "on port 81 another port"),
-        slow(
-            allow("ipBlock: {cidr: 192.0.2.0/24}"), CALL, "has the address 10.", "another address"
-        ),
-        slow(
-            f"{policy('deny')}\n{allow(CLIENT)}",
-            CALL,
-            "deny cannot block it",
-            "allows it deny no rules",
-        ),
-        slow(
-            policy("out", "policyTypes: [Egress]", "run: client"),
-            CALL,
-            "out of pod client",
-            "port 53/UDP",
-        ),
-        slow(allow(FRONTEND), allow(CLIENT), "can now reach Service shop", "allows it"),
-        slow("", policy("deny", pods="app: x"), "selects no pod", "app=x, nothing in"),
-    ],
+    mark_others(
+        [
+            (
+                "",
+                curl("b.test"),
+                "no rule has its host",
+                "answers 404 a.test/ (Prefix) another host",
+            ),
+            (
+                "",
+                curl("a.test", "/api"),
+                "not from the ingress controller",
+                "less specific a.test/api (Prefix) to shop:80",
+            ),
+            slow(
+                ingress("*.b.test/x=shop:80"),
+                curl("w.b.test", "/x/"),
+                "/x is Exact, and does not match /x/",
+                "404 *.b.test/x (Exact) another path |",
+            ),
+            slow(
+                ingress("b.test/=shop:81"), curl("b.test"), "no port 81, only 80", "has no port 81"
+            ),
+            slow(ingress("b.test/=x:80"), curl("b.test"), "does not exist", "no Service x"),
+            slow(
+                ingress("b.test/=shop:80", "--class=x"),
+                curl("b.test"),
+                "ignores Ingress extra",
+                "ignored: class x",
+            ),
+            slow(
+                ingress("b.test/x=shop:80", REWRITE),
+                curl("b.test", "/x"),
+                "rewrites /x to /",
+                "rewrites to /",
+            ),
+            slow(
+                "", ingress("b.test/=shop:81"), "cannot serve b.test/", "81 to 80 in Ingress extra"
+            ),
+            slow(
+                FORWARD,
+                "curl localhost:8080",
+                "no rule has its host",
+                "You localhost/ gets HTTP 404",
+            ),
+            slow(
+                allow(CLIENT),
+                curl("a.test"),
+                "controller is in namespace ingress-nginx",
+                "the proxy has app=ingress-nginx",
+            ),
+            (
+                allow(FRONTEND),
+                CALL,
+                "the client has other labels",
+                "has run=client, calls port 80 allow from role=frontend",
+            ),
+            slow(allow(CLIENT, 81), CALL, "is to port 80", "on port 81 another port"),
+            slow(
+                allow("ipBlock: {cidr: 192.0.2.0/24}"),
+                CALL,
+                "has the address 10.",
+                "another address",
+            ),
+            slow(
+                f"{policy('deny')}\n{allow(CLIENT)}",
+                CALL,
+                "deny cannot block it",
+                "allows it deny no rules",
+            ),
+            slow(
+                policy("out", "policyTypes: [Egress]", "run: client"),
+                CALL,
+                "out of pod client",
+                "port 53/UDP",
+            ),
+            slow(allow(FRONTEND), allow(CLIENT), "can now reach Service shop", "allows it"),
+            slow("", policy("deny", pods="app: x"), "selects no pod", "app=x, nothing in"),
+        ],
+        "sweep",
+        keep=11,
+    ),
 )
 def test_the_map_shows_the_rule_that_decided(scene, setup, command, said, drawn):
     view, pictures = play(scene, command, setup)

@@ -11,6 +11,7 @@ from kubelab.sim.running import scans
 from tests.explain.laws.drawing import find_text_problems
 from tests.stories.test_storage import claim
 from tests.stories.test_storage_attached import disk, pod
+from tests.support.tiers import mark_others
 from tests.views.architecture_view.deciders import (
     ON_CLAIM,
     SCRATCH,
@@ -50,63 +51,69 @@ def slow(*values):
 
 @pytest.mark.parametrize(
     ("setup", "command", "words", "disks"),
-    [
-        (
-            LOCAL,
-            "delete pod -l app=notes",
-            "notes lost the file draft",
-            ["emptyDir data, empty, new", "emptyDir data, lost: draft, gone"],
-        ),
-        (
-            LOCAL,
-            "scale sts db --replicas=2",
-            "db-1 started with an empty disk",
-            [ORDERS, "claim data-db-1, empty, new"],
-        ),
-        (LOCAL, "delete sts db", "its disk are kept, with the file orders", [ORDERS]),
-        slow(
-            DATABASE,
-            "exec db -- touch /data/db/mine",
-            "now holds mine and a database",
-            ["emptyDir data, mine and a database"],
-        ),
-        slow(LOCAL, "delete pod db-0", "db-0 found the file orders", [ORDERS]),
-        slow(
-            LOCAL,
-            "exec deploy/notes -- kill 1",
-            "still holds the file draft",
-            ["emptyDir data, draft"],
-        ),
-        (LOCAL, "exec db-0 -- rm /data/orders", "is now empty", ["claim data-db-0, empty"]),
-        slow(LOCAL, "exec db-0 -- touch /tmp/outside", "No pod changed", [ORDERS]),
-        slow(
-            LOCAL,
-            "exec db-0 -- mv /data/orders /data/old",
-            "now holds the file old",
-            ["claim data-db-0, old"],
-        ),
-        slow(
-            LOCAL,
-            "exec db-0 -- touch /data/a /data/b /data/c",
-            "the files a and 3 more",
-            ["claim data-db-0, a and 3 more"],
-        ),
-        slow(
-            LOCAL + "kubectl delete sts db",
-            "delete pvc data-db-0",
-            "is deleted, with the file orders",
-            ["claim data-db-0, lost: orders, gone"],
-        ),
-        slow(SHARED, "scale deploy gallery --replicas=2", "share its disk", ["claim files, cat"]),
-        slow(SHARED, "delete deploy/gallery pvc/files", "policy Retain", ["volume nas, cat"]),
-        slow(
-            ON_NODE,
-            "delete pod -l app=wiki",
-            "but started empty on",
-            ["hostPath /mnt/wiki, empty", "hostPath /mnt/wiki, home"],
-        ),
-        slow(LOCAL, "create deployment other --image=nginx", "other is running", []),
-    ],
+    mark_others(
+        [
+            (
+                LOCAL,
+                "delete pod -l app=notes",
+                "notes lost the file draft",
+                ["emptyDir data, empty, new", "emptyDir data, lost: draft, gone"],
+            ),
+            (
+                LOCAL,
+                "scale sts db --replicas=2",
+                "db-1 started with an empty disk",
+                [ORDERS, "claim data-db-1, empty, new"],
+            ),
+            (LOCAL, "delete sts db", "its disk are kept, with the file orders", [ORDERS]),
+            slow(
+                DATABASE,
+                "exec db -- touch /data/db/mine",
+                "now holds mine and a database",
+                ["emptyDir data, mine and a database"],
+            ),
+            slow(LOCAL, "delete pod db-0", "db-0 found the file orders", [ORDERS]),
+            slow(
+                LOCAL,
+                "exec deploy/notes -- kill 1",
+                "still holds the file draft",
+                ["emptyDir data, draft"],
+            ),
+            (LOCAL, "exec db-0 -- rm /data/orders", "is now empty", ["claim data-db-0, empty"]),
+            slow(LOCAL, "exec db-0 -- touch /tmp/outside", "No pod changed", [ORDERS]),
+            slow(
+                LOCAL,
+                "exec db-0 -- mv /data/orders /data/old",
+                "now holds the file old",
+                ["claim data-db-0, old"],
+            ),
+            slow(
+                LOCAL,
+                "exec db-0 -- touch /data/a /data/b /data/c",
+                "the files a and 3 more",
+                ["claim data-db-0, a and 3 more"],
+            ),
+            slow(
+                LOCAL + "kubectl delete sts db",
+                "delete pvc data-db-0",
+                "is deleted, with the file orders",
+                ["claim data-db-0, lost: orders, gone"],
+            ),
+            slow(
+                SHARED, "scale deploy gallery --replicas=2", "share its disk", ["claim files, cat"]
+            ),
+            slow(SHARED, "delete deploy/gallery pvc/files", "policy Retain", ["volume nas, cat"]),
+            slow(
+                ON_NODE,
+                "delete pod -l app=wiki",
+                "but started empty on",
+                ["hostPath /mnt/wiki, empty", "hostPath /mnt/wiki, home"],
+            ),
+            slow(LOCAL, "create deployment other --image=nginx", "other is running", []),
+        ],
+        "sweep",
+        keep=9,
+    ),
     ids=lambda value: value if isinstance(value, str) and "\n" not in value else "",
 )
 def test_the_ending_and_its_picture_show_what_became_of_the_files(setup, command, words, disks):

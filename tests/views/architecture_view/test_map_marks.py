@@ -11,6 +11,7 @@ from kubelab import Cluster, learn, views
 from tests.explain.laws.drawing import find_text_problems, list_texts
 from tests.explain.laws.laws import press
 from tests.support.page import Page
+from tests.support.tiers import mark_others
 from tests.views.truth import find_problems
 
 
@@ -75,24 +76,40 @@ def read(picture, prefix=""):
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("setup", "command", "words"),
-    [
-        (f"{PIZZAS}\nsettle\n{LUNCH}", LUNCH.replace("2", "3"), "Pizza lunch size: 2 → 3"),
-        ("", "kubectl label node node-2 disk=ssd", "Node node-2 + label disk: ssd"),
-        ("", "kubectl delete configmap settings", "ConfigMap settings COLOR=red gone"),
-        ("", "kubectl create role r --verb=get --resource=pods", "Role r get pods new"),
-        ("", "etcdctl put /greeting hello", "Key /greeting value=hello new"),
-        (PAUSE, "kubectl set image deployment/web nginx=nginx:1.28", "1.28 still paused"),
-        (PAUSE, "kubectl cordon node-1", "Deployment web paused, 3 ×"),
-        ("", "kubectl set serviceaccount deployment web bot", '| serviceaccount "bot" not found'),
-        ("", DENY, "deny no rules allows nothing"),
-        ("", "kubectl delete deployment web --as=ann", "refused by RBAC: delete Deployment web"),
-        ("kubectl create quota q --hard=pods=3", SCALE, "refused by ResourceQuota q: create Pod"),
-        (
-            "kubectl label namespace default pod-security.kubernetes.io/enforce=restricted",
-            "kubectl run p --image=nginx",
-            "refused by PodSecurity",
-        ),
-    ],
+    mark_others(
+        [
+            (f"{PIZZAS}\nsettle\n{LUNCH}", LUNCH.replace("2", "3"), "Pizza lunch size: 2 → 3"),
+            ("", "kubectl label node node-2 disk=ssd", "Node node-2 + label disk: ssd"),
+            ("", "kubectl delete configmap settings", "ConfigMap settings COLOR=red gone"),
+            ("", "kubectl create role r --verb=get --resource=pods", "Role r get pods new"),
+            ("", "etcdctl put /greeting hello", "Key /greeting value=hello new"),
+            (PAUSE, "kubectl set image deployment/web nginx=nginx:1.28", "1.28 still paused"),
+            (PAUSE, "kubectl cordon node-1", "Deployment web paused, 3 ×"),
+            (
+                "",
+                "kubectl set serviceaccount deployment web bot",
+                '| serviceaccount "bot" not found',
+            ),
+            ("", DENY, "deny no rules allows nothing"),
+            (
+                "",
+                "kubectl delete deployment web --as=ann",
+                "refused by RBAC: delete Deployment web",
+            ),
+            (
+                "kubectl create quota q --hard=pods=3",
+                SCALE,
+                "refused by ResourceQuota q: create Pod",
+            ),
+            (
+                "kubectl label namespace default pod-security.kubernetes.io/enforce=restricted",
+                "kubectl run p --image=nginx",
+                "refused by PodSecurity",
+            ),
+        ],
+        "sweep",
+        keep=4,
+    ),
 )
 def test_the_last_picture_says_what_happened(scene, setup, command, words):
     view, pictures = play(scene, command, setup)

@@ -51,7 +51,7 @@ def test_folding_loses_no_pod_and_names_the_most_relevant():
         assert min(named) == min(pod["relevance"] for pod in pods)
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_the_panels_follow_the_action_and_then_a_click(c):
     view = act(c, "scale deploy web --replicas=18", "-n shop scale deploy billing --replicas=3")
     counts = Counter(pod["spec"]["nodeName"] for pod in c.list("Pod", selector="app=web"))

@@ -9,7 +9,6 @@ from kubelab.explain.forks import fork_frozen
 from kubelab.explain.traffic.probes import Client, Probe, send_probes
 from tests.support.boots import fork_settled
 from tests.support.page import Page
-from tests.support.tiers import mark_others
 from tests.views.truth import find_problems
 
 pytestmark = pytest.mark.slow
@@ -119,9 +118,8 @@ CASES = [
 ]
 
 
-@pytest.mark.parametrize(
-    ("fault", "replicas", "index", "host", "seconds"), mark_others(CASES, "sweep", keep=1)
-)
+@pytest.mark.sweep
+@pytest.mark.parametrize(("fault", "replicas", "index", "host", "seconds"), CASES)
 def test_the_map_says_whether_all_some_or_no_requests_fail(fault, replicas, index, host, seconds):
     c, claims = start(replicas, host), []
     for action, duration in zip(list_actions(c, fault, index), (seconds, 20), strict=True):

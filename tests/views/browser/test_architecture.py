@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from kubelab import Cluster, views
+from tests.support.tiers import mark_others
 from tests.views.browser.stage import find_layout_problems
 from tests.views.worlds import random_world, seeds
 
@@ -102,7 +103,10 @@ def test_a_fork_is_compared_side_by_side(stage, cluster):
 
 
 @pytest.mark.parametrize(
-    ("button", "content"), [("SVG", b"<svg"), ("PNG", b"\x89PNG"), ("Animation", b"@keyframes")]
+    ("button", "content"),
+    mark_others(
+        [("SVG", b"<svg"), ("PNG", b"\x89PNG"), ("Animation", b"@keyframes")], "sweep", keep=1
+    ),
 )
 def test_the_menu_saves_images(stage, cluster, button, content):
     stage.show(views.architecture(cluster))

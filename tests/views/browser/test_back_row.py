@@ -33,6 +33,7 @@ def scaled():
     return c
 
 
+@pytest.mark.sweep
 def test_the_projector_key_enlarges_the_reason_and_the_formula(stage, scaled):
     view = views.architecture(scaled.fork())
     stage.show(view, "wide").page.set_viewport_size({"width": 1280, "height": 720})

@@ -33,7 +33,7 @@ def busy_cluster():
     return cluster
 
 
-@pytest.mark.parametrize("name", mark_others(OPENERS, "sweep", keep=3))
+@pytest.mark.parametrize("name", mark_others(OPENERS, "sweep", keep=1))
 def test_the_view_fits(stage, busy_cluster, name):
     view = OPENERS[name](busy_cluster.fork())
     assert stage.show(view.back(), "cell").layout_problems() == []

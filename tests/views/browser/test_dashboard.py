@@ -33,6 +33,7 @@ def page(notebook: Notebook) -> Any:
     return notebook.page
 
 
+@pytest.mark.sweep
 def test_attention_leads_to_the_reasons(lab: Lab, page: Any) -> None:
     """Choosing a pending pod in the list shows what each node lacks."""
     view = page.locator(".kl[data-view=dashboard]")

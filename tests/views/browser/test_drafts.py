@@ -259,7 +259,9 @@ def test_a_slow_kernel_is_not_called_dead_and_loses_no_later_typing(tab, host):
     assert tab.press("Close").open_file().text == "one two"
 
 
-@pytest.mark.parametrize("host", ["workbench", "terminal", "practice"])
+@pytest.mark.parametrize(
+    "host", mark_others(["workbench", "terminal", "practice"], "sweep", keep=1)
+)
 def test_a_save_that_fails_leaves_the_editor_open(tab, host, monkeypatch):
     def refuse(*_):
         raise DiskFull("No space left on device")

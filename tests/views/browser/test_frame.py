@@ -8,7 +8,6 @@ import pytest
 
 from kubelab import Cluster, views
 from kubelab.views.core.drawing.picture import HEIGHT, MIN_FONT_SIZE, Picture, draw_text
-from tests.support.tiers import mark_others
 from tests.views.browser.notebook import write
 from tests.views.browser.stage import Stage, find_layout_problems
 from tests.views.stories import build_cluster
@@ -48,9 +47,10 @@ def build(nodes, apps, replicas):
     return c
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("nodes", "apps", "replicas"),
-    mark_others([(3, ("web",), 3), (6, SHOP, 2), (53, ("web", "api"), 30)], "sweep", keep=1),
+    [(3, ("web",), 3), (6, SHOP, 2), (53, ("web", "api"), 30)],
 )
 def test_every_tab_fits_with_few_controls_and_no_small_text(stage, nodes, apps, replicas):
     stage.show(views.dashboard(build(nodes, apps, replicas)), "bench")

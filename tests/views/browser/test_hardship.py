@@ -85,6 +85,7 @@ DELAY_MODULES = """() => {
 }"""
 
 
+@pytest.mark.sweep
 def test_widgets_that_load_slowly_still_hear_the_kernel(notebook: Notebook) -> None:
     from playwright.sync_api import expect
 
@@ -232,6 +233,7 @@ def test_two_browsers_see_one_cluster(notebook: Notebook) -> None:
         context.close()
 
 
+@pytest.mark.sweep
 def test_a_kernel_that_is_gone_is_said(notebook: Notebook) -> None:
     """After the kernel dies, clicking in the view tells the user to run the cell again."""
     view = notebook.play(SMALL + "views.cluster(c)")

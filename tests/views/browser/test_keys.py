@@ -23,6 +23,7 @@ def find_leaks(target, *keys):
     return [key for key in target.page.evaluate("leaked") if key not in ("Shift", "Control")]
 
 
+@pytest.mark.sweep
 def test_only_unused_keys_leave_a_view(stage):
     c = Cluster(nodes=1)
     c.kubectl("run web --image=nginx")

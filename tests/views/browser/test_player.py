@@ -37,6 +37,7 @@ def test_the_main_button_steps_through_once_and_play_starts_over(stage, view):
     assert get_stage(stage) == "Queue" and root.get_by_label("Play", exact=True).is_visible()
 
 
+@pytest.mark.sweep
 def test_a_clicker_steps_only_in_full_screen(stage, view):
     stage.show(view).root.press("PageDown")
     assert get_stage(stage) == "Pod 4"

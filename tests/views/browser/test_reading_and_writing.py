@@ -5,6 +5,7 @@ from itertools import combinations
 import pytest
 
 from kubelab import Cluster, learn, views
+from tests.support.tiers import mark_others
 from tests.views.browser.bench import GO_TO_NOW, Bench
 from tests.views.browser.still_frame import is_seen
 
@@ -46,7 +47,7 @@ def view():
     return Cluster().show().settle().use("add-deployment").settle().select("", "")
 
 
-@pytest.mark.parametrize("screen", ["bench", "wide", "phone"])
+@pytest.mark.parametrize("screen", mark_others(["bench", "wide", "phone"], "sweep", keep=1))
 def test_output_is_shown_from_its_heading_and_the_editor_covers_nothing(stage, view, screen):
     bench = Bench(stage.show(view, screen).root).type("kubectl get pods -A")
     output = stage.root.get_by_role("log")
@@ -61,6 +62,7 @@ def test_output_is_shown_from_its_heading_and_the_editor_covers_nothing(stage, v
     assert find_out_of_sight(stage.root, ".kl-editor, .ke-key:text-is('replicas') >> nth=1") == []
 
 
+@pytest.mark.sweep
 def test_a_manifest_is_indented_corrected_and_applied(stage, view):
     bench, keys = Bench(stage.show(view, "bench").root).type("nano a.yaml"), stage.page.keyboard
     for part in TYPED.partition("\b"):
@@ -189,7 +191,9 @@ def test_a_phone_shows_the_headline_the_pods_and_step_together(stage):
         bench.press("Step")
 
 
-@pytest.mark.parametrize("id", ["scheduler/spread", "etcd/delete-key", "dns/service-name"])
+@pytest.mark.parametrize(
+    "id", mark_others(["scheduler/spread", "etcd/delete-key", "dns/service-name"], "sweep", keep=1)
+)
 def test_a_tall_picture_scrolls_between_the_headline_and_step(stage, id):
     root = stage.show(learn.what_if(id), "phone").root
     stage.page.set_viewport_size({"width": 390, "height": 664})

@@ -6,7 +6,6 @@ import nbformat
 import pytest
 from nbconvert import HTMLExporter
 
-from tests.support.tiers import mark_others
 from tests.views.browser.lab import READY
 from tests.views.browser.notebook import write
 
@@ -75,7 +74,8 @@ def check_stills(page, position, *, shows_advice=False):
     assert "display: none" not in text
 
 
-@pytest.mark.parametrize("is_trusted", mark_others([True, False], "sweep", keep=[False]))
+@pytest.mark.sweep
+@pytest.mark.parametrize("is_trusted", [True, False])
 def test_reopened_notebook(lab, position, is_trusted):
     notebook = nbformat.read(lab.folder / "saved.ipynb", 4)
     if not is_trusted:
@@ -155,6 +155,7 @@ CLOSE_DURING_PAUSE = """() => new Promise((resolve) => {
 })"""
 
 
+@pytest.mark.sweep
 def test_a_closed_notebook_asks_for_no_still(lab):
     write(lab.folder / "closed.ipynb", CELLS[0])
     with lab.visit():

@@ -88,6 +88,7 @@ def resolved(notebook: Notebook, view: object) -> int:
     return int(re.search(r"(\d+) records", answer)[1])
 
 
+@pytest.mark.sweep
 def test_a_hundred_requests_are_spread(notebook: Notebook) -> None:
     """Each of three endpoints gets 20 to 47 of 100 requests, which bypass the control plane."""
     view = notebook.play(SHOP + 'views.traffic(c, "client", "http://web/", by="decision")')

@@ -38,6 +38,7 @@ def list_unseen(root, *parts):
     return [part for part in parts if not is_seen(root, part)]
 
 
+@pytest.mark.sweep
 def test_a_question_and_a_task_need_no_scrolling(lab):
     # The other tests turn windowing off.
     (lab.home / "settings/@jupyterlab/notebook-extension/tracker.jupyterlab-settings").unlink()

@@ -50,6 +50,7 @@ def test_step_and_back_in_a_page(lab: Lab, page: Any) -> None:
     assert view.get_attribute("data-mode") == "now"
 
 
+@pytest.mark.sweep
 def test_keys_words_and_table(lab: Lab, page: Any) -> None:
     """The arrow keys step, w and t open the panels, and no key press reaches the notebook."""
     view = page.locator(".kl[data-view=scheduler]")
@@ -67,6 +68,7 @@ def test_keys_words_and_table(lab: Lab, page: Any) -> None:
     assert page.locator(".jp-Cell").count() == cells
 
 
+@pytest.mark.sweep
 def test_a_shape_is_selected_in_all_views(lab: Lab, page: Any) -> None:
     """Clicking a node shows its details and the equivalent kubectl command."""
     view = page.locator(".kl[data-view=scheduler]")
@@ -78,6 +80,7 @@ def test_a_shape_is_selected_in_all_views(lab: Lab, page: Any) -> None:
     assert "kubectl describe node node-1" in side.first.inner_text()
 
 
+@pytest.mark.sweep
 def test_the_theme_decides_the_ground(lab: Lab, page: Any) -> None:
     """The background color follows the JupyterLab theme immediately."""
     view = page.locator(".kl[data-view=scheduler]")
@@ -86,6 +89,7 @@ def test_the_theme_decides_the_ground(lab: Lab, page: Any) -> None:
         assert view.evaluate("root => getComputedStyle(root).backgroundColor") == colour
 
 
+@pytest.mark.sweep
 def test_a_cell_run_again_closes_its_earlier_view(notebook: Notebook, page: Any) -> None:
     notebook.python("__import__('ipywidgets').Widget.close_all()")
     for _ in range(4):

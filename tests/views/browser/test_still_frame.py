@@ -54,6 +54,7 @@ def test_the_frame_stands_still_on_other_screens(stage, screen):
     print_outputs(stage.show(views.architecture(Cluster()), screen).root)
 
 
+@pytest.mark.sweep
 def test_jupyterlab_has_the_room_in_which_all_evidence_is_measured(open_bench):
     bench = open_bench("from kubelab import learn\nlearn.what_if('dns/pod-name', tabs=False)")
     bench.root.scroll_into_view_if_needed()
@@ -75,6 +76,7 @@ def test_a_verdict_leaves_a_lessons_picture_whole_until_all_evidence_is_asked_fo
         bench.press("Show all")
 
 
+@pytest.mark.sweep
 def test_a_verdict_below_tabs_leaves_the_service_in_sight(stage):
     bench = Bench(stage.show(learn.what_if("dns/coredns-down"), "laptop").root).press("Skip")
     bench.finish()
@@ -82,6 +84,7 @@ def test_a_verdict_below_tabs_leaves_the_service_in_sight(stage):
     assert covers_picture(bench.press("Show all").root)
 
 
+@pytest.mark.sweep
 def test_step_a_change_and_a_tab_uncover_the_picture(stage):
     bench = Bench(stage.show(Cluster().show().use("deploy-web"), "bench").root)
     change = "kubectl create configmap a; seq 60"
@@ -103,6 +106,7 @@ def test_a_long_message_is_wrapped(stage):
     assert output.is_visible() and output.evaluate("one => one.scrollWidth <= one.clientWidth")
 
 
+@pytest.mark.sweep
 def test_the_track_is_one_stop_and_buttons_are_named_as_they_read(stage):
     root = stage.show(Cluster().show().use("deploy-web").end(), "bench").root
     keys, focus = stage.page.keyboard, root.locator(".kl-track :focus")

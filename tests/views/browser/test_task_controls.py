@@ -81,7 +81,8 @@ def test_the_text_names_only_what_is_in_sight(tab, id):
         assert follow_text(tab, f"{introduction} {task.item.text}") == [], width
 
 
-@pytest.mark.parametrize("id", mark_others(TABBED, "sweep", keep=["dns/fewer-queries"]))
+@pytest.mark.sweep
+@pytest.mark.parametrize("id", TABBED)
 def test_a_laptop_shows_the_text_the_tab_and_the_command_line_together(tab, id):
     width, height = SIZES[-1]
     tab.page.set_viewport_size({"width": width, "height": height})

@@ -50,6 +50,7 @@ def test_a_mistake_is_found_and_fixed_on_one_screen(tab, task):
     assert_one_screen(tab.press("Edit files"))
 
 
+@pytest.mark.sweep
 def test_a_typed_change_offers_to_continue_until_its_outcome(tab, task):
     assert not tab.button("Continue").count()
     tab.type("kubectl create job once --image=busybox -- sleep 15")
@@ -59,6 +60,7 @@ def test_a_typed_change_offers_to_continue_until_its_outcome(tab, task):
     assert "Complete" in str(task.cluster.kubectl("get job once"))
 
 
+@pytest.mark.sweep
 def test_the_tabs_and_the_terminal_share_the_files(tab, task):
     tab.press("New file").page.keyboard.type("notes\n")
     tab.wait().page.keyboard.type("# one")
@@ -147,6 +149,7 @@ def test_the_reminder_to_apply_outlasts_commands_that_only_look(tab, task):
     assert tab.type(f"cat {POD} | kubectl apply -f -") and not reminder.count()
 
 
+@pytest.mark.sweep
 def test_the_reminder_to_apply_ends_when_its_text_is_replaced(tab, task):
     reminder = tab.page.get_by_text("not applied yet")
     applied = task.item.solution_files[POD]
@@ -165,6 +168,7 @@ def test_a_file_is_saved_before_binder_ends_an_idle_session(tab, task):
     assert tab.wait() and task.session.folder.read()[POD] == TEXT
 
 
+@pytest.mark.sweep
 def test_the_prompt_does_not_cover_step_in_a_small_window(tab, task):
     tab.page.set_viewport_size({"width": 900, "height": 550})
     tab.field.fill(task.item.solution_files[POD])

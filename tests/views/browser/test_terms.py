@@ -28,6 +28,7 @@ def test_the_help_defines_only_the_terms_that_are_shown(stage, c):
     assert not {"minions", "request"} & set(terms)
 
 
+@pytest.mark.sweep
 def test_a_label_in_the_picture_is_explained_on_hover(stage, c):
     stage.show(views.etcd(c, "/registry/minions/"))
     stage.root.locator("svg text", has_text="minions").first.hover(force=True)

@@ -35,6 +35,7 @@ def lose_reply(notebook, act):
     notebook.lab.idle(page)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "source", ["c.show()", pytest.param(IN_CONTAINER, marks=pytest.mark.sweep)], ids=["own", "box"]
 )

@@ -51,6 +51,7 @@ def test_add_an_app_scale_it_and_expose_it(open_bench, keyboard):
     assert read(bench, "Node")["node-2"]["spec"]["unschedulable"]
 
 
+@pytest.mark.sweep
 def test_the_last_stage_of_a_detour_leads_back_to_the_map(open_bench):
     bench = open_bench(SANDBOX).use("add-deployment").press("Step").press("Step").press("Step")
     chapter = bench.sentence
@@ -145,6 +146,7 @@ w.VBox([w.HBox([slider, label]), view.widget])
 """
 
 
+@pytest.mark.sweep
 def test_other_widgets_drive_a_view_and_follow_its_selection(open_bench, notebook):
     bench = open_bench(PANEL)
     bench.select("Node", "node-1")
@@ -186,6 +188,7 @@ SLOW_DRAG = """async slider => {
 }"""
 
 
+@pytest.mark.sweep
 def test_dragging_over_a_slow_link_builds_no_backlog(stage):
     c = Cluster()
     c.show().settle().use("add-deployment").use("selected-expose").use("selected-traffic")
@@ -197,6 +200,7 @@ def test_dragging_over_a_slow_link_builds_no_backlog(stage):
     assert "60 requests per second" in repr(c.load)
 
 
+@pytest.mark.sweep
 def test_look_up_uses_a_name_that_was_typed_without_enter(stage):
     view = views.dns(Cluster()).use("look-up")
     bench = Bench(stage.show(view, "bench").root)
@@ -233,6 +237,7 @@ def test_an_objects_menu_opens_beside_it_and_gives_the_focus_back(stage, keyboar
     assert bench.use("power-node-1", False).command == "stop_node node-1"
 
 
+@pytest.mark.sweep
 def test_the_command_line_shows_that_a_command_has_run(stage):
     view = Cluster().show().settle().use("add-deployment").use("selected-expose").settle()
     bench = Bench(stage.show(view, "bench").root)
@@ -249,6 +254,7 @@ def test_the_command_line_shows_that_a_command_has_run(stage):
     assert "no output" in note.evaluate("note => getComputedStyle(note, '::before').content")
 
 
+@pytest.mark.sweep
 def test_choosing_a_setting_closes_the_menu_that_would_cover_apply(stage):
     view = Cluster().show().settle().use("add-deployment").settle()
     bench = Bench(stage.show(view, "bench").root).tab("Scheduler")
@@ -258,6 +264,7 @@ def test_choosing_a_setting_closes_the_menu_that_would_cover_apply(stage):
     assert "MostAllocated" in bench.press("Apply").command
 
 
+@pytest.mark.sweep
 def test_on_a_phone_a_preview_brings_apply_into_sight(stage):
     view = Cluster(nodes=5).show().settle().use("add-deployment").settle()
     bench = Bench(stage.show(view, "phone").root).tab("Scheduler")

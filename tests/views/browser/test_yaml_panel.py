@@ -56,6 +56,7 @@ def test_closing_the_panel_returns_to_the_picture(stage, way):
     assert find_out_of_sight(stage.root, ".kl-sentence, .kl-drawing, .kl-main") == []
 
 
+@pytest.mark.sweep
 def test_the_keyboard_filters_explains_and_leads_to_the_owner(stage):
     open_pod(stage)
     keys = stage.page.keyboard
@@ -80,6 +81,7 @@ def test_the_keyboard_filters_explains_and_leads_to_the_owner(stage):
     assert stage.root.locator(".kl-yaml-line").count() == 0
 
 
+@pytest.mark.sweep
 def test_the_whole_yaml_is_copied(stage):
     c, name = open_pod(stage)
     stage.page.evaluate("addEventListener('copy', event => window.copied = event.target.value)")

@@ -43,7 +43,8 @@ def worlds():
     return [random_world(seed) for seed in seeds(4)]
 
 
-@pytest.mark.parametrize("name", mark_others(OPENERS, "sweep", keep=1))
+@pytest.mark.sweep
+@pytest.mark.parametrize("name", OPENERS)
 def test_pictures_are_true_and_fit(worlds, name):
     audit = Audit()
     for world in worlds[:: 3 if name in SLOW else 1]:

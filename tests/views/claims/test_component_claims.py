@@ -178,7 +178,7 @@ def test_the_periodic_check_for_garbage_is_not_a_deletion():
     )
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_a_pod_is_not_mixed_with_its_namesake_on_another_node():
     c = build_cluster(nodes=2)
     command = 'run db --image=busybox --overrides=\'{"spec": {"nodeName": "%s"}}\' -- sleep 999'

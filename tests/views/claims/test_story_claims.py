@@ -118,7 +118,7 @@ def test_a_lookup_does_not_call_a_failing_cluster_settled():
     assert "no further step" in view.alert
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_an_update_says_what_it_changes():
     view = begin("rollout", by="decision")
     steps = " ".join(get_sentence(view.step()) for _ in range(32))

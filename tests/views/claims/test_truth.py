@@ -17,7 +17,6 @@ from hypothesis import strategies as st
 from kubelab import Cluster
 from kubelab.views.core.exports.export import iter_states
 from kubelab.views.core.view import View
-from tests.support.tiers import mark_others
 from tests.views.browser.cast import client, deployment, service
 from tests.views.core.widgets.test_measures import looking
 
@@ -36,8 +35,8 @@ def built() -> Any:
     return cluster
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("number", mark_others(range(11), "sweep", keep=1))
+@pytest.mark.sweep
+@pytest.mark.parametrize("number", range(11))
 @settings(max_examples=2, suppress_health_check=list(HealthCheck), deadline=None)
 @given(moves=st.lists(st.sampled_from(MOVES), min_size=3, max_size=7), rung=st.integers(0, 1))
 def test_any_way_leads_to_the_same_picture(

@@ -34,6 +34,7 @@ def test_one_collection_frees_a_cluster_with_its_previews():
     assert count_clusters() <= before
 
 
+@pytest.mark.sweep
 def test_a_closed_dashboard_releases_its_desk():
     c = Cluster(nodes=1)
     page = ServedPage(c, "lab", TerminalSession)

@@ -195,7 +195,7 @@ def test_objects_without_a_card_are_listed_and_found_by_name() -> None:
         assert view.select("", "").use("find", text).desk.selection == expected
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_a_broken_route_needs_attention_until_it_is_repaired() -> None:
     cluster = scene.boot().fork()
     cluster.kubectl("create ingress site --class=nginx --rule=a.test/*=shop:81")

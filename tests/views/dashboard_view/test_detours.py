@@ -171,8 +171,8 @@ def assert_follows_request(tracks):
     assert any(one[-1] == "Response" for one in tracks["request"])
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("story", mark_others(STORIES, "sweep", keep=["exec"]))
+@pytest.mark.sweep
+@pytest.mark.parametrize("story", STORIES)
 def test_detours_leave_the_story_complete_and_in_order(base, story):
     page, plain = begin(base, STORIES[story]), begin(base, STORIES[story])
     while True:
@@ -430,7 +430,7 @@ def test_a_kubelet_leaves_out_the_back_off_of_another_nodes_pod(base):
         page.select("tab", "map")
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_the_controllers_keep_step_with_the_map(base):
     page, plain = begin(base, CREATE), begin(base, CREATE)
     while not plain.head["is_over"]:
@@ -484,7 +484,7 @@ def test_a_control_of_the_view_ends_the_detour_and_asks_about_no_fork(base, name
     assert page.head["tab"] == "scheduler" and page.live.view.player.detour is None
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_a_detour_works_in_a_fork_and_in_an_earlier_output(base):
     forked = step_to(begin(base, CREATE), "Ready")
     press(forked, "back")

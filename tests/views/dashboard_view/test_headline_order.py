@@ -94,6 +94,7 @@ def test_a_countdown_leads_only_while_the_user_steps(page):
     assert any("waits another" in press(page, "step") for _ in range(8))
 
 
+@pytest.mark.sweep
 def test_an_outage_leads_its_own_story_but_not_that_of_another_app(page):
     stops = "; ".join(f"stop kube-proxy/node-{number}" for number in (1, 2, 3))
     enter(page, "load http://web/ 5", "kubectl scale deployment web --replicas=0")

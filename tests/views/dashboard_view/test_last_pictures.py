@@ -57,7 +57,7 @@ def test_a_request_that_came_too_early_is_drawn_as_past():
     assert "gets an error" in views.architecture(c).end().picture().svg()
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_coredns_shows_its_restarts_while_it_is_ready_between_them():
     c = fork_settled(nodes=1)
     corefile = c.get("configmap/coredns", namespace="kube-system")["data"]["Corefile"]

@@ -8,6 +8,7 @@ from kubelab import Cluster, views
 from kubelab.views.core.controls.journal import get_journal
 from kubelab.views.dns_view.controls import build_controls
 from tests.support.page import Page
+from tests.support.tiers import mark_others
 from tests.views.request_stories import build_namespaces
 from tests.views.traffic_view.test_request_truth import check_meaning, read
 from tests.views.truth import Audit
@@ -31,16 +32,20 @@ def summarize(view):
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("edits", "expected"),
-    [
-        ([("name", "api.")], ("NXDOMAIN", 1, 0)),
-        ([("name", "10.96.0.10")], ("NOERROR", 1, 1)),
-        ([("name", "10.96.0.10"), ("name", "api")], ("NOERROR", 1, 1)),
-        ([("name", "kv-headless"), ("type", "SRV")], ("NOERROR", 1, 3)),
-        ([("external-name", {"name": "pay", "target": "example.com"})], ("NOERROR", 1, 2)),
-        ([("new-client", {"namespace": "test"})], ("NXDOMAIN", 4, 0)),
-        ([("pod", "shop/client"), ("new-service", {"name": "api"})], ("NOERROR", 1, 1)),
-        ([("deny-egress", ""), ("allow-dns", "")], ("NOERROR", 1, 1)),
-    ],
+    mark_others(
+        [
+            ([("name", "api.")], ("NXDOMAIN", 1, 0)),
+            ([("name", "10.96.0.10")], ("NOERROR", 1, 1)),
+            ([("name", "10.96.0.10"), ("name", "api")], ("NOERROR", 1, 1)),
+            ([("name", "kv-headless"), ("type", "SRV")], ("NOERROR", 1, 3)),
+            ([("external-name", {"name": "pay", "target": "example.com"})], ("NOERROR", 1, 2)),
+            ([("new-client", {"namespace": "test"})], ("NXDOMAIN", 4, 0)),
+            ([("pod", "shop/client"), ("new-service", {"name": "api"})], ("NOERROR", 1, 1)),
+            ([("deny-egress", ""), ("allow-dns", "")], ("NOERROR", 1, 1)),
+        ],
+        "sweep",
+        keep=3,
+    ),
 )
 def test_a_control_repeats_the_lookup(view, edits, expected):
     for edit in edits:
@@ -80,7 +85,7 @@ def test_the_menus_of_drawn_objects_repeat_the_lookup(view):
     assert "because CoreDNS is down" in view.told
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_an_unready_pod_leaves_only_a_headless_name(view):
     view.use("name", "kv-headless").select("Pod", "default/kv-2").use("selected-fail-probe")
     assert summarize(view) == ("NOERROR", 1, 2) and "kv-2 not ready" in read(view.picture())
@@ -105,7 +110,7 @@ def test_a_name_from_another_namespace_shows_where_it_is_and_what_to_try(view):
     assert summarize(view.use("remedy")) == ("NOERROR", 2, 1)
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_a_remedy_is_offered_only_if_it_works_for_that_pod(view):
     view.use("pod", "shop/client").use("dns-policy", {"policy": "None", "server": "10.96.0.10"})
     assert get_placed(view.use("apply"))["remedy"] == "Try its full name"

@@ -48,7 +48,7 @@ def step_to_record(page, line):
             ("delete service api kv", "removes the records of 2 Services", ["gone"]),
         ],
         "sweep",
-        keep=3,
+        keep=1,
     ),
 )
 def test_the_object_changes_one_step_before_the_record(page, command, title, marks):

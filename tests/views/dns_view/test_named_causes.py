@@ -281,8 +281,8 @@ def check_cause(edits, faults, name, client, *, is_loaded=True, is_repeat=False)
     return cause["decider"], fork
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", mark_others(range(26), "sweep", keep=1))
+@pytest.mark.sweep
+@pytest.mark.parametrize("seed", range(26))
 def test_the_named_cause_is_a_cause(seed):
     chance = random.Random(seed)
     # The last seed of each round keeps kubeadm's Corefile.
@@ -425,19 +425,26 @@ def build_caching():
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "words"),
-    [
-        ("no.corp.test", "because the upstream server 127.0.0.1:5300 returns SERVFAIL"),
-        ("db.alias.test", "returns only an alias for web.default.svc.cluster.local"),
-        ("db.pair.test", "because the upstream server 10.250.0.1 does not respond"),
-        ("shop.own.test", "its server block, which has no kubernetes plugin"),
-        ("db.acl.test", "(acl) is not simulated"),
-        ("www.google.com", "because that outside host is not simulated"),
-        ("web.svc.cluster.local", "missing. The full name is web.default.svc.cluster.local."),
-        ("web.default.cluster.local", "missing. The full name is web.default.svc.cluster.local."),
-        ("default.web.svc.cluster.local", "because there is no namespace web"),
-        ("client.default.pod.cluster.local", "has the IP address client"),
-        ("my.shop.api", "because it is neither a Service nor"),
-    ],
+    mark_others(
+        [
+            ("no.corp.test", "because the upstream server 127.0.0.1:5300 returns SERVFAIL"),
+            ("db.alias.test", "returns only an alias for web.default.svc.cluster.local"),
+            ("db.pair.test", "because the upstream server 10.250.0.1 does not respond"),
+            ("shop.own.test", "its server block, which has no kubernetes plugin"),
+            ("db.acl.test", "(acl) is not simulated"),
+            ("www.google.com", "because that outside host is not simulated"),
+            ("web.svc.cluster.local", "missing. The full name is web.default.svc.cluster.local."),
+            (
+                "web.default.cluster.local",
+                "missing. The full name is web.default.svc.cluster.local.",
+            ),
+            ("default.web.svc.cluster.local", "because there is no namespace web"),
+            ("client.default.pod.cluster.local", "has the IP address client"),
+            ("my.shop.api", "because it is neither a Service nor"),
+        ],
+        "sweep",
+        keep=4,
+    ),
 )
 def test_a_failure_is_not_blamed_on_a_fact_that_merely_looks_related(name, words):
     assert words in tell(build_caching().fork(), name)

@@ -8,7 +8,6 @@ from kubelab.views.core.drawing.picture import HEIGHT
 from tests.stories.realnode import compare
 from tests.stories.realnode.player import Player, prepare
 from tests.stories.realplane.lab import Lab
-from tests.support.tiers import mark_others
 from tests.views.browser.cast import pod
 from tests.views.truth import find_problems, frames
 
@@ -63,7 +62,8 @@ def iter_steps(cluster, key, start):
             break
 
 
-@pytest.mark.parametrize("name", mark_others(list(STORIES), "sweep", keep=["processes"]))
+@pytest.mark.sweep
+@pytest.mark.parametrize("name", list(STORIES))
 def test_every_step_of_a_real_nodes_story_draws_what_ran_at_that_moment(name, monkeypatch):
     lab, step, compared = Lab(), World.step, 0
     prepare(lab, name, STORIES[name])

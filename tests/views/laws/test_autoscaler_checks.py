@@ -19,7 +19,7 @@ from tests.views.laws.autoscalers import generate
 from tests.views.truth import find_problems
 
 pytestmark = pytest.mark.slow
-SEEDS, QUICK_SEEDS = 63, 18
+SEEDS, QUICK_SEEDS = 63, 6
 AMOUNT = r"([\d.]+)(?:%|m|Mi)?"
 
 

@@ -22,7 +22,7 @@ from tests.views.laws.test_player import VIEWS, Buttons
 pytestmark = pytest.mark.slow
 
 QUICK = ["zone", "no ingress of api", "image of web", "no claim of api", "no egress", "no etcd"]
-CASES = mark_others(BREAKAGES, "sweep", keep=QUICK[:3])
+CASES = mark_others(BREAKAGES, "sweep", keep=QUICK[:2])
 PLACES = [(name, None) for name in VIEWS] + [(name, tab) for name, (tab, _) in VIEWS.items() if tab]
 # Words that name the cause of each breakage, whichever component tells it.
 CAUSES = {
@@ -116,7 +116,8 @@ def test_every_view_opens_on_what_has_broken(breakage):
         check_last_picture(breakage, open_view(finish(breakage).fork(), *place), place)
 
 
-@pytest.mark.parametrize("breakage", mark_others(BREAKAGES, "sweep", keep=["image of api"]))
+@pytest.mark.sweep
+@pytest.mark.parametrize("breakage", BREAKAGES)
 def test_the_last_step_and_end_say_the_same_about_what_has_broken(breakage):
     for place in PLACES:
         view = open_view(finish(breakage).fork(), *place)
@@ -131,7 +132,8 @@ def test_the_last_step_and_end_say_the_same_about_what_has_broken(breakage):
         assert page.sentence == stepped, place
 
 
-@pytest.mark.parametrize("breakage", mark_others(BREAKAGES, "sweep", keep=QUICK[1:2]))
+@pytest.mark.sweep
+@pytest.mark.parametrize("breakage", BREAKAGES)
 def test_end_leads_every_view_from_the_command_to_what_has_broken(breakage):
     started = break_cluster(breakage)
     # The API server's view follows one request, so its End does not run the story.
@@ -152,7 +154,9 @@ def test_where_causes_are_hidden_no_view_says_more_than_the_map(breakage):
             assert describe_cause(found.ending) in told["why"] + told.get("details", ""), place
 
 
-@pytest.mark.parametrize("id", ["cka/all-pending", "cka/no-scheduler", "ckad/no-endpoints"])
+@pytest.mark.parametrize(
+    "id", mark_others(["cka/all-pending", "cka/no-scheduler", "ckad/no-endpoints"], "sweep", keep=1)
+)
 def test_in_an_incident_no_tab_names_a_cause_that_the_map_leaves_out(id):
     c = PracticeSession([packs.resolve_location(id)]).stage.cluster
     told = c.show().state()["head"]["sentence"]

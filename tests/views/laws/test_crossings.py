@@ -225,7 +225,7 @@ def check_map(cluster, since):
 CASES = [(name, seed) for seed in range(2 * len(SIZES)) for name in REQUESTS]
 
 
-@pytest.mark.parametrize(("name", "seed"), mark_others(CASES, "sweep", keep=len(REQUESTS) // 3))
+@pytest.mark.parametrize(("name", "seed"), mark_others(CASES, "sweep", keep=len(REQUESTS) // 6))
 def test_pods_are_in_their_nodes_and_only_packets_cross(name, seed):
     cluster, client, since = send(name, seed)
     check_request_view(views.traffic(cluster, client), since)
@@ -243,7 +243,7 @@ def test_the_hops_of_a_query_cross_only_with_it(node):
     check_request_view(views.dns(cluster).select("link", "hops"), since)
 
 
-@pytest.mark.parametrize("seed", mark_others(range(0, 40, 4), "sweep", keep=2))
+@pytest.mark.parametrize("seed", mark_others(range(0, 40, 4), "sweep", keep=1))
 def test_the_map_draws_a_refusal_at_the_pod_that_the_rules_chose(seed):
     cluster, client, _ = send("refused", seed)
     chosen = views.traffic(cluster, client).frame["scene"]["picked"]

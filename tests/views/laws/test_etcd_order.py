@@ -165,14 +165,18 @@ def test_arrows_follow_causes_from_left_to_right(case):
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("case", "writer", "advice"),
-    [
-        ("autoscaler/0", "Autoscaler", "spec.replicas is back at 4"),
-        ("scaled ReplicaSet/0", "Deployment controller", "Change Deployment web instead"),
-        ("deleted pod/0", "ReplicaSet controller", "pods, so scale or delete it instead"),
-        ("deleted pods/0", "ReplicaSet controller", "has replaced the pods that you deleted"),
-        ("forced pods/0", "ReplicaSet controller", "has replaced the pods that you deleted"),
-        ("namesake/0", "StatefulSet controller", "StatefulSet db still wants 2 pods"),
-    ],
+    mark_others(
+        [
+            ("autoscaler/0", "Autoscaler", "spec.replicas is back at 4"),
+            ("scaled ReplicaSet/0", "Deployment controller", "Change Deployment web instead"),
+            ("deleted pod/0", "ReplicaSet controller", "pods, so scale or delete it instead"),
+            ("deleted pods/0", "ReplicaSet controller", "has replaced the pods that you deleted"),
+            ("forced pods/0", "ReplicaSet controller", "has replaced the pods that you deleted"),
+            ("namesake/0", "StatefulSet controller", "StatefulSet db still wants 2 pods"),
+        ],
+        "sweep",
+        keep=2,
+    ),
 )
 def test_the_undoing_is_lit_and_the_headline_says_what_to_change(case, writer, advice):
     view = views.etcd(play(case))

@@ -69,7 +69,7 @@ STORIES = CHAINS | {
     "power cut": ([], [("stop_node", "NODE")]),
     "late scheduler": ([("stop", "scheduler"), SCALE], [("start", "scheduler")]),
 }
-USUAL = ("create", "delete a pod", "roll out", "database", "power cut")
+USUAL = ("create", "delete a pod", "roll out")
 CASES = [
     pytest.param(name, has_run, marks=() if name in USUAL else pytest.mark.sweep)
     for name in STORIES

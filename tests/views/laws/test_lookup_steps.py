@@ -64,7 +64,7 @@ def check_laws(view, steps):
         assert not step.picture.keys() & {"result", "response/0"}, step.words
 
 
-@pytest.mark.parametrize("seed", mark_others(range(70), "sweep", keep=5))
+@pytest.mark.parametrize("seed", mark_others(range(70), "sweep", keep=2))
 def test_a_lookup_has_the_same_steps_before_and_after_it_has_run(seed):
     chance, cluster = Random(seed), build_cluster().fork()
     name, client = NAMES[seed % len(NAMES)], CLIENTS[seed % len(CLIENTS)]

@@ -11,6 +11,7 @@ from kubelab import Cluster, views
 from kubelab.views.core.drawing.abbreviations import RECOGNIZABLE_LENGTH
 from tests.explain.laws.drawing import find_text_problems, list_texts
 from tests.support import campus
+from tests.support.tiers import mark_others
 from tests.views.browser import cast
 from tests.views.truth import find_problems
 
@@ -105,7 +106,7 @@ def find_name_problems(picture):
 
 
 @pytest.mark.parametrize("story", VIEWS)
-@pytest.mark.parametrize("app", APPS)
+@pytest.mark.parametrize("app", mark_others(APPS, "sweep", keep=1))
 def test_names_can_be_told_apart_at_every_step(app, story):
     cluster, problems = play(deploy(app).fork(), story), {}
     for name in VIEWS[story]:

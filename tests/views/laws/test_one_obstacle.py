@@ -87,7 +87,7 @@ def test_all_three_name_the_pod_that_holds_a_host_port():
     assert "by holder" not in read_step(views.scheduler(c.fork(), "late")).words
 
 
-@pytest.mark.parametrize("case", mark_others(advice.CASES, "sweep", keep=4))
+@pytest.mark.parametrize("case", mark_others(advice.CASES, "sweep", keep=2))
 def test_the_pods_that_get_advice(case):
     c = stories.start()
     c.apply(case(c))
@@ -95,7 +95,9 @@ def test_the_pods_that_get_advice(case):
     assert not all(pod["spec"].get("nodeName") for pod in c.list("Pod", "default"))
 
 
-@pytest.mark.parametrize("story", [stories.overfill, stories.keep_apart, stories.preempt])
+@pytest.mark.parametrize(
+    "story", mark_others([stories.overfill, stories.keep_apart, stories.preempt], "sweep", keep=1)
+)
 def test_the_pods_of_the_stories(story):
     c = stories.start()
     story(c, 8 if story is stories.preempt else 4)
@@ -111,6 +113,7 @@ def test_pods_that_lack_devices_or_attachments(offer):
     assert check_pending_pods(c)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("seed", causes.SEEDS)
 def test_generated_pods_on_varied_nodes(seed):
     chance, start, seen = Random(seed), causes.build_scene(seed), set()

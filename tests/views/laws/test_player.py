@@ -141,7 +141,7 @@ SAMPLE = [
 ]
 
 
-@pytest.mark.parametrize("scene", mark_others(SCENES, "sweep", keep=SAMPLE[::3]))
+@pytest.mark.parametrize("scene", mark_others(SCENES, "sweep", keep=SAMPLE[::9]))
 def test_step_back_end_replay_and_the_track_agree(scene):
     view, is_finished = open_view(scene), scene.endswith("-settled")
     page, opened_at = Buttons(view), len(view.cluster.trace)
@@ -189,7 +189,7 @@ def read_picture(view):
     return state["head"]["sentence"]["text"], state["picture"].svg()
 
 
-@pytest.mark.parametrize("scene", mark_others(FINISHED, "sweep", keep=choose_sample(FINISHED)[::3]))
+@pytest.mark.parametrize("scene", mark_others(FINISHED, "sweep", keep=choose_sample(FINISHED)[::9]))
 def test_every_index_opens_its_own_chapter_in_any_order(scene):
     view = open_view(scene)
     chapters = view.chapters

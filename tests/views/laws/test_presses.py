@@ -38,12 +38,10 @@ def test_the_links_of_the_dns_picture_work_in_the_workbench(tmp_path):
     assert {("link chain",), ("link hops",)} <= {one.labels for one in presses}
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("host", "view"),
-    mark_others(
-        [("alone", "load"), ("tab", "traffic"), ("experiment", "traffic")], "sweep", keep=1
-    ),
+    [("alone", "load"), ("tab", "traffic"), ("experiment", "traffic")],
 )
 def test_the_charts_of_an_autoscaler_work(host, view, tmp_path, monkeypatch):
     autoscale = (

@@ -9,7 +9,6 @@ import pytest
 
 from kubelab.api.helpers.nodeaffinity import PREFERRED, REQUIRED
 from tests.support.page import Page
-from tests.support.tiers import mark_others
 from tests.views.browser import cast
 from tests.views.laws.sessions import Session
 from tests.views.truth import find_problems
@@ -80,7 +79,8 @@ def list_news(cluster, namespace):
     return cluster.list("Pod", namespace, "app=news")
 
 
-@pytest.mark.parametrize("seed", mark_others(range(20), "sweep", keep=[0]))
+@pytest.mark.sweep
+@pytest.mark.parametrize("seed", range(20))
 def test_a_preview_equals_the_deployment_of_the_changed_manifest(seed):
     chance, session = Random(seed), Session(seed, tabs=("map", "scheduler"))
     list(session.play(1))

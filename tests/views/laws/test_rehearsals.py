@@ -69,7 +69,8 @@ def boot():
     return cluster
 
 
-@pytest.mark.parametrize("seed", mark_others(range(len(COREFILE_EDITS)), "sweep", keep=1))
+@pytest.mark.sweep
+@pytest.mark.parametrize("seed", range(len(COREFILE_EDITS)))
 def test_a_corefile(seed):
     cluster, chance = build_cluster(), Random(seed)
     original = get_corefile(cluster)
@@ -89,7 +90,8 @@ def test_a_corefile(seed):
         assert real["result"] == result != ""
 
 
-@pytest.mark.parametrize("seed", mark_others(range(10), "sweep", keep=1))
+@pytest.mark.sweep
+@pytest.mark.parametrize("seed", range(10))
 def test_a_command(seed):
     cluster, chance, kind = boot().fork(), Random(seed), KINDS[seed % len(KINDS)]
     app = make(kind, **({} if kind in ("Pod", "DaemonSet") else {"replicas": 2}))
@@ -157,7 +159,7 @@ CASES = [
 
 
 @pytest.mark.parametrize("seed", mark_others(range(5), "sweep", keep=1))
-@pytest.mark.parametrize("case", CASES)
+@pytest.mark.parametrize("case", mark_others(CASES, "sweep", keep=CASES[::3]))
 def test_a_remedy(case, seed, monkeypatch):
     cluster, chance, forks = boot().fork(), Random(f"{case} {seed}"), {}
 

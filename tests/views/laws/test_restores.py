@@ -90,7 +90,7 @@ def test_the_maps_pods_agree_with_crictl_or_are_marked(seed):
         assert check_map(cluster) == 0
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_the_view_and_diagnose_name_the_stale_caches():
     cluster = prepare(CHANGES[:2])
     restore(cluster, is_bumped=False)

@@ -260,7 +260,7 @@ def test_a_stateful_pods_disk_does_not_hold_back_the_replicas_to_come():
     assert views.scheduler(c).frame["fix"]["text"].startswith("Smallest change: uncordon node-1.")
 
 
-@pytest.mark.parametrize("case", mark_others(CASES, "sweep", keep=4))
+@pytest.mark.parametrize("case", mark_others(CASES, "sweep", keep=2))
 def test_following_the_words_has_the_promised_result(case):
     c = stories.start()
     app = case(c)

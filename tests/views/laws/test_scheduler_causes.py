@@ -147,6 +147,7 @@ def check_named(words, factors):
         assert all(pod in words for pod in pods), words
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("seed", SEEDS)
 def test_without_the_named_facts_the_runner_up_wins_or_ties(seed):
     chance, seen = Random(seed), Counter()
@@ -296,6 +297,7 @@ def fill_nodes(c, chance):
     c.run(1)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("seed", SEEDS)
 def test_without_the_named_facts_the_victim_changes(seed):
     chance = Random(seed)

@@ -6,6 +6,7 @@ from random import Random
 import pytest
 
 from kubelab import views
+from tests.support.tiers import mark_others
 from tests.views.laws import scheduling_stories as stories
 from tests.views.laws.claims import SEEDS
 from tests.views.laws.steps import check_back, check_each_step_changes_the_picture, read_step, walk
@@ -68,7 +69,7 @@ def check_words(step, *, is_binding_told=False):
 
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize("has_run", [True, False])
-@pytest.mark.parametrize("story", stories.STORIES)
+@pytest.mark.parametrize("story", mark_others(stories.STORIES, "sweep", keep=4))
 def test_each_step_adds_one_thing(story, has_run, seed):
     chance = Random(f"{story.__name__} {seed}")
     view = open_story(story, chance.randint(3, 6), nodes=3 + seed % 3, seed=seed, has_run=has_run)

@@ -202,7 +202,7 @@ def test_equal_settling_times_have_no_deviation(c: Cluster) -> None:
     assert c.sweep(lambda *_: None, [1], 0, seeds=2).table()[1][1] == "0.0 s"
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_the_chart_of_a_rollout_has_its_true_lowest_points() -> None:
     pytest.importorskip("matplotlib")
     cluster = fork_settled(2, dns=False)

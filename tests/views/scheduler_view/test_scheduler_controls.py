@@ -59,7 +59,7 @@ def explain(view, plugin, node):
             ([("new-node", "")], "node-4"),
         ],
         "sweep",
-        keep=5,
+        keep=2,
     ),
 )
 def test_applying_a_draft_does_what_its_preview_showed(edits, node):

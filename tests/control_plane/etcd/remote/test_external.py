@@ -156,6 +156,7 @@ def test_external_compaction_closes_watches_and_reloads_the_mirror(etcd: RealEtc
     assert c.at(revision=before).get("ConfigMap", "web")["data"] == {"a": "1"}
 
 
+@pytest.mark.sweep
 def test_a_store_larger_than_a_message_is_read_in_pages(etcd: RealEtcd) -> None:
     sizes = [300_000] * 30 + [1_400_000] * 3
     put(etcd, *((b"/big/%02d" % number, b"x" * size) for number, size in enumerate(sizes)))

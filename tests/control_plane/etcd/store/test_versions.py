@@ -68,7 +68,7 @@ def test_packing_does_not_change_reads_events_or_snapshots(history, ours, theirs
     assert played(newest) == played(NEVER)
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_packing_frees_memory_even_if_snapshots_share_the_records(monkeypatch):
     def held(newest):
         packing(monkeypatch, newest, 64)

@@ -25,6 +25,7 @@ def budget(monkeypatch):
     return lambda requests: monkeypatch.setattr("kubelab.addons.load.apps.BUDGET", requests)
 
 
+@pytest.mark.sweep
 def test_every_request_of_a_benchmark_reaches_redis(lab):
     lab.run("redis", port=6379, image="redis")
     serve(lab, "return str(redis.Redis(host='redis').incr('n', int(request.form.get('by', 1))))")
@@ -54,6 +55,7 @@ def test_a_load_reaches_an_app_behind_another_server_and_can_be_replayed(lab):
     assert list(lab.c.trace[mark:]) == list(twin.c.trace[mark : mark + 100])
 
 
+@pytest.mark.sweep
 def test_errors_and_a_slow_tail_survive_sampling_which_is_disclosed(lab, budget):
     budget(800)
     body = (
@@ -73,6 +75,7 @@ def test_errors_and_a_slow_tail_survive_sampling_which_is_disclosed(lab, budget)
     assert "of 100 requests" in lab.sh(f"ab -n 100 {URL}")
 
 
+@pytest.mark.sweep
 def test_sampled_requests_retry_as_the_app_does(lab, budget):
     budget(100)
     lab.c.add_image("back", "ports: [80]\nerrorRate: 0.5")

@@ -210,7 +210,7 @@ def test_an_unknown_command_of_an_init_container_is_no_sidecar(lab):
     assert lab.get("api").body == "api\n"
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_postgres_refuses_the_data_of_another_major_version(lab):
     c = start(lab.c, serving(URL))
     old = c.fork()

@@ -379,6 +379,7 @@ def send():
     assert not (tmp_path / "upload.txt").exists()
 
 
+@pytest.mark.sweep
 def test_a_tight_loop_of_requests_is_slowed_down(lab):
     lab.run("web", port=80, image="nginx")
     lab.run(

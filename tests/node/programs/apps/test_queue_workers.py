@@ -48,6 +48,7 @@ def test_workers_take_turns_and_get_each_job_once(lab):
     assert sorted(f"{lab.logs('a')} {lab.logs('b')}".split()[1::2]) == list("123456789")
 
 
+@pytest.mark.sweep
 def test_a_worker_that_is_slowed_down_says_so_once(lab):
     lab.c.kubectl("delete pod b --grace-period=1")
     push(lab, "1 " * 100)

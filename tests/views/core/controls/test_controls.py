@@ -91,7 +91,7 @@ def test_every_control_works_with_its_defaults(c, kind):
             ("resources", {"cpu_requests": "9"}, "no room for the requested 9 CPU"),
         ],
         "sweep",
-        keep=3,
+        keep=1,
     ),
 )
 def test_a_bad_version_has_the_effect_that_its_label_promises(page, control, value, outcome):

@@ -64,7 +64,7 @@ def connect(view):
     mark_others(
         [*((name, 3) for name in STORIES), *((name, 40) for name in LARGE)],
         "sweep",
-        keep=len(STORIES) // 3,
+        keep=len(STORIES) // 6,
     ),
 )
 def test_the_titles_retell_the_story(name, replicas):

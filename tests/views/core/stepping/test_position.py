@@ -92,7 +92,7 @@ def test_a_look_between_steps_stays_in_place_and_says_when_the_cluster_is_ahead(
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("tab", mark_others(TABS, "sweep", keep=2))
+@pytest.mark.parametrize("tab", mark_others(TABS, "sweep", keep=1))
 def test_back_retraces_step_and_the_end_stands(page, tab):
     press(page, "finish")
     page.select("tab", tab)
@@ -228,7 +228,7 @@ def test_ctrl_c_ends_a_long_step_and_the_next_one_continues(page, monkeypatch, r
     assert list(twin.trace) == list(cluster.trace)
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 def test_after_a_rewind_an_open_view_says_so_and_steps_on():
     c = Cluster(nodes=2)
     c.kubectl("run client --image=nginx")

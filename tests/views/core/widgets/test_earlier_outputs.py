@@ -263,6 +263,7 @@ def test_a_late_cell_draws_no_more_pictures_than_an_early_one(notebook, monkeypa
     assert counts == [1, *[2] * 23]
 
 
+@pytest.mark.sweep
 def test_closing_an_output_frees_its_fork(notebook):
     first = notebook.run(WEB, MAP)
     notebook.run(SHOP, MAP)

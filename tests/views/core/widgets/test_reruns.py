@@ -7,7 +7,6 @@ import pytest
 from kubelab.sim.host import reruns
 from kubelab.views.core.widgets.saved_output import WIDGET_MIME_TYPE
 from tests.project.bench.rerun_memory import CELLS, SETUP, open_notebook
-from tests.support.tiers import mark_others
 
 pytest.importorskip("anywidget")
 pytest.importorskip("ipykernel")
@@ -40,18 +39,15 @@ def is_alive(notebook, reference):
     return notebook.evaluate(f"gc.collect() >= 0 and {reference}() is not None") == "True"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "code",
-    mark_others(
-        [
-            *CELLS.values(),
-            f"{FORK}display(views.etcd(c), views.scheduler(c, play=True), views.kubelet(c))",
-            f"{FORK}c.show().step(2).fork()",
-            f"{FORK}c, c.trace, c.why('deployment/web')",
-        ],
-        "sweep",
-        keep=1,
-    ),
+    [
+        *CELLS.values(),
+        f"{FORK}display(views.etcd(c), views.scheduler(c, play=True), views.kubelet(c))",
+        f"{FORK}c.show().step(2).fork()",
+        f"{FORK}c, c.trace, c.why('deployment/web')",
+    ],
 )
 def test_the_number_of_clusters_does_not_grow(notebook, code):
     counts = []
@@ -94,6 +90,7 @@ def test_a_view_in_a_container_works_until_the_page_removes_it(notebook):
     assert not is_alive(notebook, "old")
 
 
+@pytest.mark.sweep
 def test_without_cell_ids_a_repeated_cell_replaces_only_its_own_views(notebook):
     other = show(notebook, "views.cluster(c)")
     widgets = [show(notebook, "views.raft(c)") for _ in range(reruns.MAX_ANONYMOUS_RUNS)]

@@ -47,7 +47,8 @@ def _describe_obstacle(view: View, story: Story, cursor: Cursor) -> Account | No
     """Tell the controller's hold that the ending's problem leads through, if there is one."""
     ending = cursor.chapter.ending if cursor.chapter else None
     problem = ending.headline.problem if ending else None
-    holds = [one.hold for one in problem.chain if one.hold] if problem else []
+    links = problem.chain if problem else []
+    holds = [one.hold for one in links if one.hold]
     wait = cursor.chapter.wait if cursor.chapter and not ending else None
     if wait and wait.hold:
         holds = [wait.hold]
@@ -57,7 +58,9 @@ def _describe_obstacle(view: View, story: Story, cursor: Cursor) -> Account | No
     hold = next((one for one in holds if _is_own(view, one)), None)
     if hold is None:
         return None
-    title, rest = split_title(describe_hold(hold))
+    # A problem can know more than its holder, such as why no pod matches.
+    text = next((one.text for one in links if one.hold == hold), "")
+    title, rest = split_title(text or describe_hold(hold))
     is_failure = bool(ending and ending.is_failure)
     if cursor.chapter and problem and hold == problem.hold and ending and ending.is_failure:
         # The ending itself leads with that hold.

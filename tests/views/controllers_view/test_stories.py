@@ -320,3 +320,10 @@ def test_a_job_whose_pod_has_succeeded_says_what_is_left_to_do():
     steps = replay(views.controllers(cluster, by="chapter"))
     actions = [row["action"] for step in steps for row in step.frame["rows"]]
     assert actions[:3] == ["has not acted yet", "create 1 pod", "has yet to mark it Complete"]
+
+
+def test_a_service_without_endpoints_leads_to_the_deployment_that_has_no_pods():
+    cluster = play(["scale deployment coredns -n kube-system --replicas=0", 20])
+    text = look(views.controllers(cluster, by="chapter").end()).text
+    assert "has no endpoints" in text and "kube-system/coredns is scaled to 0" in text
+    assert "No pod matches" not in text

@@ -246,6 +246,21 @@ def test_a_value_from_a_secret_is_not_shown_as_a_host():
     assert "hunter2" not in (answer.text() + read_texts(answer._repr_html_())).lower()
 
 
+@pytest.mark.slow
+def test_a_finished_pod_keeps_its_reason_without_the_host_from_a_secret():
+    c = fork_settled(nodes=1)
+    backends.set_password(c, "hunter2")
+    source = {"secretKeyRef": {"name": "db", "key": "password"}}
+    container = {"name": "once", "image": "busybox", "env": [{"name": "HOST", "valueFrom": source}]}
+    container["command"] = ["sh", "-c", "wget -q $HOST 2>/dev/null"]
+    spec = {"restartPolicy": "Never", "containers": [container]}
+    c.apply({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "once"}, "spec": spec})
+    c.run(20)
+    text = c.diagnose("pod/once").text()
+    assert "when it ran: a call to the host in HOST, which comes from a Secret, fails" in text
+    assert "hunter2" not in text
+
+
 def start_site(options):
     c = fork_settled(nodes=1)
     c.apply(nginx.MANIFEST)

@@ -108,3 +108,14 @@ def test_an_ending_keeps_an_older_problem_behind_details(stage):
     sentence.get_by_role("button", name="Details of this ending").click()
     stage.root.locator(".kl-place").click()
     assert "ngnix" not in sentence.inner_text()
+
+
+def test_the_details_of_an_ending_keep_the_stars_of_a_name(stage):
+    c = build_cluster()
+    c.terminal(
+        "kubectl run a --image=rediss; kubectl create deploy z --image='d**e**f/z'; skip 30s"
+    )
+    c.terminal("kubectl scale deploy web --replicas=4")
+    sentence = stage.show(views.architecture(c, by="chapter").end()).root.locator(".kl-sentence")
+    sentence.get_by_role("button", name="Details of this ending").click()
+    assert "d**e**f" in sentence.locator(".kl-ending-details").inner_text()

@@ -26,6 +26,8 @@ from kubelab.tools.oncall.answer import NO_ANSWER, Answer
 from kubelab.tools.oncall.case import Case
 
 MAX_FINDINGS, MAX_LISTED = 3, 10
+# Nobody has asked a diagnosis for the search, so it leaves the longest ones to the map's button.
+MAX_SEARCHED_EVENTS = 80_000
 
 
 def add_culprit(case: Case, obj: Obj, answer: Answer) -> Answer:
@@ -49,7 +51,7 @@ def _find_suspects(case: Case, concerns: list[Concern]) -> Suspects | None:
         if (symptom := build_symptom(concern)) is None:
             continue
         if suspects := past.find_suspects(symptom):
-            return search(cluster, suspects)
+            return search(cluster, suspects, MAX_SEARCHED_EVENTS)
         if suspects := _list_untestable(case, concern):
             return suspects
     return None
@@ -63,7 +65,7 @@ def _search_by_test_requests(case: Case, subject: Subject) -> Suspects | None:
         return None
     symptom = Symptom(subject, lambda fork: case.find_state_in(fork, subject) != "Healthy")
     suspects = Past(cluster).find_suspects(symptom)
-    return suspects and search(cluster, suspects)
+    return suspects and search(cluster, suspects, MAX_SEARCHED_EVENTS)
 
 
 def _list_untestable(case: Case, concern: Concern) -> Suspects | None:

@@ -11,6 +11,7 @@ from kubelab.explain.checkup.blame.search import search
 from kubelab.explain.checkup.blame.suspects import Past, Verdict, build_symptom
 from kubelab.explain.checkup.findings import run_checkup
 from kubelab.explain.health.problems import Problems
+from kubelab.tools.oncall import culprits
 from tests.explain.edits.test_edit_record import build_settings, build_web
 from tests.support.boots import fork_booted
 from tests.support.tiers import mark_others
@@ -105,6 +106,17 @@ def test_no_change_is_blamed_for_the_harm_of_a_fault(seed):
     assert any(not one.is_quiet for one in run_checkup(Problems(c)))
     assert not {Verdict.BLAMED, Verdict.ONLY_CHANGE} & {one.verdict for one in list_verdicts(c)}
     assert "because you" not in str(c.diagnose("service/web"))
+
+
+def test_a_diagnosis_lists_the_changes_if_the_search_would_be_long(monkeypatch):
+    c = start()
+    size = len(c.trace)
+    apply_edits(c, HARMFUL["image"], *HARMLESS[:2])
+    # The search needs several replays, so the events of two are too few.
+    monkeypatch.setattr(culprits, "MAX_SEARCHED_EVENTS", 2 * (len(c.trace) - size))
+    heading, *changes = c.diagnose("deployment/web").notes[:4]
+    assert heading == "Your apply changed 3 fields:" and "nginx:1.721" in "".join(changes)
+    assert [one.verdict for one in list_verdicts(c)] == [Verdict.BLAMED]
 
 
 def test_the_only_change_is_named_as_a_fact():

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Iterator, Sequence
+from operator import attrgetter
 
 from kubelab.api.client.user import asks_to_store, make_request
 from kubelab.api.clusterlike import ClusterLike
@@ -34,7 +35,7 @@ ROLLING_KINDS = ("Deployment", "StatefulSet", "DaemonSet")
 
 
 class TooCostly(Exception):
-    """The replays have used up their events."""
+    """The replays have used up their events, or are expected to."""
 
 
 class Replay:
@@ -56,6 +57,16 @@ class Replay:
     @property
     def has_faults(self) -> bool:
         return any(one.target == "faults" for one in self._inputs)
+
+    def estimate_events(self) -> int:
+        """Return the cost of one replay, judging by what followed each input in the cluster."""
+        trace, count = self.cluster.trace, 0
+        ends = [*(one.position for one in self._inputs), len(trace)][1:]
+        for entry, end in zip(self._inputs, ends, strict=True):
+            until_ns = entry.now + SHORT_WAIT_NS
+            count += bisect_left(trace, until_ns, entry.position, end, key=attrgetter("ns"))
+            count -= entry.position
+        return count
 
     def shows_harm(self, left_out: Sequence[Edit] = (), *, with_faults: bool = True) -> bool:
         """Play everything but the changes to some fields. Raises TooCostly."""

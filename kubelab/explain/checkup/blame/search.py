@@ -10,7 +10,7 @@ from collections.abc import Sequence
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain import forks
-from kubelab.explain.checkup.blame.replay import LONG_WAIT_NS, Replay, TooCostly
+from kubelab.explain.checkup.blame.replay import LONG_WAIT_NS, MAX_EVENTS, Replay, TooCostly
 from kubelab.explain.checkup.blame.suspects import Suspects, Symptom, Verdict, list_command_starts
 from kubelab.explain.readers.edits import Edit, list_edits, merge_edits
 from kubelab.explain.records.holds import find_subject
@@ -21,52 +21,63 @@ MAX_EARLIER_COMMANDS = 2
 
 
 @pause_gc()
-def search(cluster: ClusterLike, suspects: Suspects) -> Suspects:
-    """Return the one change that has done a harm, or else the verdict on all of them."""
+def search(cluster: ClusterLike, suspects: Suspects, budget: int = MAX_EVENTS) -> Suspects:
+    """Return the one change that has done a harm, or else the verdict on all of them.
+
+    No replay starts if the search is expected to simulate more events than `budget`.
+    """
     symptom = suspects.symptom
     if suspects.verdict is not Verdict.UNTESTED or symptom is None:
         return suspects
     try:
-        result = _search_since(cluster, suspects.since, symptom)
+        result = _search_since(cluster, suspects.since, symptom, budget)
         if result.verdict is Verdict.CLEARED:
-            return _search_earlier(cluster, suspects.since, symptom) or result
+            return _search_earlier(cluster, suspects.since, symptom, budget) or result
         if result.verdict is Verdict.NO_SINGLE_CHANGE:
-            return _search_lesser_harms(cluster, suspects.since, symptom) or result
+            return _search_lesser_harms(cluster, suspects.since, symptom, budget) or result
     except TooCostly:
         return suspects._replace(verdict=Verdict.UNTESTABLE)
     return result
 
 
-def _search_earlier(cluster: ClusterLike, since: int, symptom: Symptom) -> Suspects | None:
+def _search_earlier(
+    cluster: ClusterLike, since: int, symptom: Symptom, budget: int
+) -> Suspects | None:
     for start in list_command_starts(cluster, since)[:MAX_EARLIER_COMMANDS]:
         past = forks.fork_disposable(cluster, start)
         if not find_subject(past.moment(), symptom.subject) or symptom.is_shown(past):
             break
         if list_edits(cluster, start, since):
-            result = _search_since(cluster, start, symptom)
+            result = _search_since(cluster, start, symptom, budget)
             if result.verdict in (Verdict.BLAMED, Verdict.NO_SINGLE_CHANGE):
                 return result
         since = start
     return None
 
 
-def _search_lesser_harms(cluster: ClusterLike, since: int, symptom: Symptom) -> Suspects | None:
+def _search_lesser_harms(
+    cluster: ClusterLike, since: int, symptom: Symptom, budget: int
+) -> Suspects | None:
     """Find the change that does a harm, although another one decides how far it spreads.
 
     For example, `maxUnavailable` only decides whether pods that cannot start make requests fail.
     """
     if symptom.is_partly_shown is None:
         return None
-    result = _search_since(cluster, since, Symptom(symptom.subject, symptom.is_partly_shown))
+    lesser = Symptom(symptom.subject, symptom.is_partly_shown)
+    result = _search_since(cluster, since, lesser, budget)
     return result._replace(symptom=symptom) if result.verdict is Verdict.BLAMED else None
 
 
-def _search_since(cluster: ClusterLike, since: int, symptom: Symptom) -> Suspects:
+def _search_since(cluster: ClusterLike, since: int, symptom: Symptom, budget: int) -> Suspects:
     edits = merge_edits(list_edits(cluster, since))
     result = Suspects(tuple(edits), Verdict.CLEARED, since, symptom)
     if not edits:
         return result
     replay = Replay(cluster, since, symptom)
+    # Besides one replay for each halving, there are the full one and one of the culprit alone.
+    if (len(edits).bit_length() + 2) * replay.estimate_events() > budget:
+        raise TooCostly
     if not replay.shows_harm():
         replay.max_wait_ns = LONG_WAIT_NS
         if not replay.shows_harm():

@@ -399,7 +399,7 @@ def test_a_key_that_an_incidents_view_has_read_is_not_recorded():
     assert grade(load_assignment("incident 1").items[0], Path("../work.zip").read_bytes()) == 0.8
 
 
-@pytest.mark.parametrize("line", mark_others(LINES, "sweep", keep=3))
+@pytest.mark.parametrize("line", mark_others(LINES, "sweep", keep=9))
 def test_a_report_lists_a_password_exactly_if_the_work_has_it(line):
     ada = Student("challenge")
     assert not check_reports()
@@ -411,7 +411,7 @@ def test_a_report_lists_a_password_exactly_if_the_work_has_it(line):
     check_reports()
 
 
-@pytest.mark.parametrize("seed", mark_others(range(30), "sweep", keep=1))
+@pytest.mark.parametrize("seed", mark_others(range(30), "sweep", keep=3))
 def test_the_reports_stay_true_whatever_the_student_does(seed):
     chance = random.Random(seed)
     ada = Student(HOSTS[seed % len(HOSTS)])

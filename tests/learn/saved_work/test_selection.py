@@ -14,7 +14,6 @@ from tests.learn.grading.hand_ins import encode_link, grade, make_zip, write_fil
 from tests.learn.saved_work import test_saved_work
 from tests.learn.saved_work.test_saved_work import make_course, write
 from tests.learn.tasks.classroom import open_buttons
-from tests.support.tiers import mark_others
 
 pytestmark = pytest.mark.slow
 start_kernel = test_saved_work.start_kernel
@@ -130,17 +129,13 @@ SECRET = make_object("Secret", "payroll", stringData={"a": "hunter2"})
 
 @pytest.mark.parametrize(
     "answer",
-    mark_others(
-        [
-            {"homework/answers/named.yaml": ANSWER},
-            {"a/b/c/named/mine.yaml": ANSWER},
-            {"answers.zip": make_zip({"answers/named.yaml": ANSWER})},
-            {"a/b/all.zip": make_zip({"named.yaml": ANSWER, "diary.txt": "hunter2"})},
-            {"hidden.zip": make_zip({"named.yaml": ANSWER, ".env": "A=hunter2"})},
-        ],
-        "sweep",
-        keep=2,
-    ),
+    [
+        {"homework/answers/named.yaml": ANSWER},
+        {"a/b/c/named/mine.yaml": ANSWER},
+        {"answers.zip": make_zip({"answers/named.yaml": ANSWER})},
+        {"a/b/all.zip": make_zip({"named.yaml": ANSWER, "diary.txt": "hunter2"})},
+        {"hidden.zip": make_zip({"named.yaml": ANSWER, ".env": "A=hunter2"})},
+    ],
     ids=lambda answer: min(answer),
 )
 def test_a_manifest_that_is_named_after_an_item_is_work_wherever_it_is(tmp_path, answer):

@@ -98,10 +98,12 @@ def _is_password_word(words: list[object], at: int) -> bool:
     program = str(words[0]).rpartition("/")[2]
     if program.startswith("-"):
         # `args` can lack the program, so the short option of any client counts.
-        if any(str(one).startswith(("-u", "--user")) for one in words) and word.startswith("-p"):
+        has_user = any(str(one).startswith(("-u", "--user")) for one in words)
+        if has_user and word.startswith("-p"):
             return word != "-p"
         # Without a user, `-p8080` is a port, and `-port` is an option of its own.
         is_attached = re.fullmatch(r"-p(?!\d+$|[a-z.-]*(?:=|$)).+", word)
-        return bool(is_attached) or (previous == "-a" and not word.startswith("-"))
+        follows_option = previous == "-a" or (has_user and previous == "-p")
+        return bool(is_attached) or (follows_option and not word.startswith("-"))
     option = next((one for name, one in SHORT_OPTIONS.items() if program.startswith(name)), None)
     return option is not None and (previous == option or (word != option == word[:2]))

@@ -141,6 +141,7 @@ def test_no_password_is_shown(build):
     [
         *("mysql -uroot -phunter2 db", ["mysql", "-phunter2"], ["-uroot", "-phunter2"]),
         *(["-uroot", "-phunter"], ["-h", "db", "-a", "hunter2"]),
+        ["-u", "admin", "-p", "hunter2"],
         *("redis-cli -h db -a hunter2 ping", ["redis-cli", "-a", "hunter2"], "masterauth hunter2"),
         *("curl -s -u admin:hunter2 http://web", ["curl", "-u", "admin:hunter2"]),
         *("postgres://a:hunter/2@db/x", "postgres://a:hunter:2@db", "postgres://a:p@hunter2@db"),

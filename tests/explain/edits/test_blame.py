@@ -115,7 +115,8 @@ def test_a_diagnosis_lists_the_changes_if_the_search_would_be_long(monkeypatch):
     # The search needs several replays, so the events of two are too few.
     monkeypatch.setattr(culprits, "MAX_SEARCHED_EVENTS", 2 * (len(c.trace) - size))
     heading, *changes = c.diagnose("deployment/web").notes[:4]
-    assert heading == "Your apply changed 3 fields:" and "nginx:1.721" in "".join(changes)
+    assert heading.endswith("would take too long. Your apply changed 3 fields:")
+    assert "nginx:1.721" in "".join(changes)
     assert [one.verdict for one in list_verdicts(c)] == [Verdict.BLAMED]
 
 

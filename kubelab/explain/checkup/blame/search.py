@@ -7,10 +7,12 @@ and that change also does the harm by itself, without the others and without any
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import suppress
+from math import inf
 
 from kubelab.api.clusterlike import ClusterLike
 from kubelab.explain import forks
-from kubelab.explain.checkup.blame.replay import LONG_WAIT_NS, MAX_EVENTS, Replay, TooCostly
+from kubelab.explain.checkup.blame.replay import LONG_WAIT_NS, Replay, TooCostly
 from kubelab.explain.checkup.blame.suspects import Suspects, Symptom, Verdict, list_command_starts
 from kubelab.explain.readers.edits import Edit, list_edits, merge_edits
 from kubelab.explain.records.holds import find_subject
@@ -21,7 +23,7 @@ MAX_EARLIER_COMMANDS = 2
 
 
 @pause_gc()
-def search(cluster: ClusterLike, suspects: Suspects, budget: int = MAX_EVENTS) -> Suspects:
+def search(cluster: ClusterLike, suspects: Suspects, budget: float = inf) -> Suspects:
     """Return the one change that has done a harm, or else the verdict on all of them.
 
     No replay starts if the search is expected to simulate more events than `budget`.
@@ -29,19 +31,18 @@ def search(cluster: ClusterLike, suspects: Suspects, budget: int = MAX_EVENTS) -
     symptom = suspects.symptom
     if suspects.verdict is not Verdict.UNTESTED or symptom is None:
         return suspects
-    try:
+    result = suspects._replace(verdict=Verdict.TOO_COSTLY)
+    with suppress(TooCostly):
         result = _search_since(cluster, suspects.since, symptom, budget)
         if result.verdict is Verdict.CLEARED:
             return _search_earlier(cluster, suspects.since, symptom, budget) or result
         if result.verdict is Verdict.NO_SINGLE_CHANGE:
             return _search_lesser_harms(cluster, suspects.since, symptom, budget) or result
-    except TooCostly:
-        return suspects._replace(verdict=Verdict.UNTESTABLE)
     return result
 
 
 def _search_earlier(
-    cluster: ClusterLike, since: int, symptom: Symptom, budget: int
+    cluster: ClusterLike, since: int, symptom: Symptom, budget: float
 ) -> Suspects | None:
     for start in list_command_starts(cluster, since)[:MAX_EARLIER_COMMANDS]:
         past = forks.fork_disposable(cluster, start)
@@ -56,7 +57,7 @@ def _search_earlier(
 
 
 def _search_lesser_harms(
-    cluster: ClusterLike, since: int, symptom: Symptom, budget: int
+    cluster: ClusterLike, since: int, symptom: Symptom, budget: float
 ) -> Suspects | None:
     """Find the change that does a harm, although another one decides how far it spreads.
 
@@ -69,7 +70,7 @@ def _search_lesser_harms(
     return result._replace(symptom=symptom) if result.verdict is Verdict.BLAMED else None
 
 
-def _search_since(cluster: ClusterLike, since: int, symptom: Symptom, budget: int) -> Suspects:
+def _search_since(cluster: ClusterLike, since: int, symptom: Symptom, budget: float) -> Suspects:
     edits = merge_edits(list_edits(cluster, since))
     result = Suspects(tuple(edits), Verdict.CLEARED, since, symptom)
     if not edits:

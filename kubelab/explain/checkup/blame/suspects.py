@@ -44,6 +44,7 @@ class Verdict(Enum):
     BLAMED = auto()
     NO_SINGLE_CHANGE = auto()
     CLEARED = auto()
+    TOO_COSTLY = auto()
 
 
 class Symptom(NamedTuple):

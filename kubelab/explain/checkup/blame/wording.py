@@ -18,6 +18,7 @@ EVIDENCE = {
     Verdict.BLAMED: "A fork without this change does not have the problem.",
     Verdict.NO_SINGLE_CHANGE: "In a fork, no single change explains the problem.",
     Verdict.CLEARED: "A fork without your latest changes has the problem too.",
+    Verdict.TOO_COSTLY: "A search for the harmful change would take too long.",
 }
 
 
